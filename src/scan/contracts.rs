@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 
 use super::collect::Facts;
 use super::collect::form::Form;
+use super::collect::mounts::Workloads;
 use super::collect::values::Suspicion;
 use super::makers::{Maker, Role, any_creates};
 use super::{ObjectRef, Row, SecretName, Use, User, Way};
@@ -71,6 +72,7 @@ type Consumer<'a> = (&'a User, Vec<&'a str>);
 /// Generates contracts for the Secrets in `rows`, with names that differ from those of the existing contracts.
 pub(super) fn generate(facts: &Facts, rows: &[Row<'_>]) -> Generated {
     let mut taken = facts.injection.defined.clone();
+    let workloads = Workloads::new(facts);
     let mut contracts = Vec::new();
     let mut omitted = BTreeMap::<_, BTreeSet<_>>::new();
     let mut omit = |why, row: &Row<'_>| omitted.entry(why).or_default().insert(row.secret.clone());
@@ -81,7 +83,7 @@ pub(super) fn generate(facts: &Facts, rows: &[Row<'_>]) -> Generated {
             continue;
         }
 
-        let specs = specs(facts, row);
+        let specs = specs(facts, &workloads, row);
         if specs.is_empty() {
             omit(Omission::NoContainer, row);
         }
@@ -122,14 +124,18 @@ fn omission(facts: &Facts, row: &Row<'_>) -> Option<Omission> {
 /// The workloads that a contract does not list, each with the reason.
 type Omitted = Vec<(ObjectRef, String)>;
 
-fn specs<'a>(facts: &Facts, row: &'a Row<'_>) -> Vec<(&'a User, SecretContractSpec, Omitted)> {
+fn specs<'a>(
+    facts: &Facts,
+    workloads: &Workloads<'_>,
+    row: &'a Row<'_>,
+) -> Vec<(&'a User, SecretContractSpec, Omitted)> {
     let mut specs = Vec::new();
     for ((keys, pulls), consumers) in consumers(row) {
         let base = spec(row, &keys);
         let mut named = Vec::new();
         let mut omitted = Vec::new();
         for consumer @ (user, _) in &consumers {
-            let Some(workload) = &user.workload else { continue };
+            let Some(workload) = workloads.for_secret(user, &row.secret.name) else { continue };
             match reference(&base, consumer, workload, pulls) {
                 Ok(reference) => named.push((*user, reference)),
                 Err(why) => omitted.push((user.object.clone(), why)),
@@ -311,7 +317,7 @@ fn spec(row: &Row<'_>, keys: &Keys<'_>) -> SecretContractSpec {
 fn reference(
     base: &SecretContractSpec,
     (user, containers): &Consumer<'_>,
-    workload: &WorkloadFacts,
+    workload: WorkloadFacts,
     pulls: bool,
 ) -> Result<WorkloadRef, String> {
     let object = &user.object;
@@ -332,7 +338,7 @@ fn reference(
 
     let spec = SecretContractSpec { workload_refs: vec![reference.clone()], ..base.clone() };
     let mut facts = ContractFacts::of_secret(Lookup::NotInInput);
-    facts.workloads.push(Lookup::Found(workload.clone()));
+    facts.workloads.push(Lookup::Found(workload));
     let name = SecretName::new("default", "candidate");
     let contract = manifest(&name, &spec);
     let report = Report::judge(

@@ -1,7 +1,7 @@
 //! Parses `--made-elsewhere`, which declares Secrets that are created outside the scanned manifests, for example by a Job,
 //! an operator or a person.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::str::FromStr;
 
 use super::SecretName;
@@ -18,9 +18,48 @@ pub(crate) struct Declaration {
 }
 
 impl Declaration {
-    pub(crate) fn covers(&self, secret: &SecretName) -> bool {
+    fn covers(&self, secret: &SecretName) -> bool {
         (secret.is_anywhere() || matches(&self.namespace, &secret.namespace))
             && matches(&self.name, &secret.name)
+    }
+}
+
+/// A list of declarations, indexed so that a Secret is compared only with those that may name it.
+#[derive(Debug, Default)]
+pub(crate) struct Declarations {
+    all: Vec<Declaration>,
+    /// The positions in `all`, by name and then by namespace. `*` stands for every text with a wildcard.
+    index: HashMap<String, HashMap<String, Vec<usize>>>,
+}
+
+impl Declarations {
+    /// The declarations that name `secret`, each with its position in the list.
+    pub(crate) fn covering(&self, secret: &SecretName) -> Vec<(usize, &Declaration)> {
+        let mut positions = BTreeSet::<usize>::new();
+        for by_namespace in [&secret.name, "*"].into_iter().filter_map(|name| self.index.get(name)) {
+            if secret.is_anywhere() {
+                positions.extend(by_namespace.values().flatten());
+            } else {
+                positions.extend(
+                    [&secret.namespace, "*"].into_iter().filter_map(|it| by_namespace.get(it)).flatten(),
+                );
+            }
+        }
+        let candidates =
+            positions.into_iter().filter_map(|position| Some((position, self.all.get(position)?)));
+        candidates.filter(|(_, it)| it.covers(secret)).collect()
+    }
+}
+
+impl FromIterator<Declaration> for Declarations {
+    fn from_iter<I: IntoIterator<Item = Declaration>>(declarations: I) -> Self {
+        let all = Vec::from_iter(declarations);
+        let slot = |text: &str| if text.contains('*') { "*" } else { text }.to_owned();
+        let mut index = HashMap::<_, HashMap<_, Vec<_>>>::new();
+        for (position, it) in all.iter().enumerate() {
+            index.entry(slot(&it.name)).or_default().entry(slot(&it.namespace)).or_default().push(position);
+        }
+        Self { all, index }
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use super::base::{Baseline, Change};
 use super::checks::{self, Draft, Scope};
 use super::collect::row::row_of;
-use super::grade::{self, Graded, Ignore};
+use super::grade::{self, Graded, Ignores};
 use super::roots::{Root, Roots};
 use super::unknown::Unknown;
 use super::{Estate, Finding, Row, ScanReason};
@@ -32,7 +32,7 @@ impl Roots {
     pub(crate) fn evaluate<'a>(
         &'a self,
         baseline: Option<&'a Baseline>,
-        ignore: &'a [&Ignore],
+        ignore: &'a Ignores,
     ) -> impl Iterator<Item = Evaluated<'a>> {
         let change = baseline.map(|baseline| Change::new(baseline, self));
         let changeable = self.iter().filter(|root| root.unknowns.may_change_objects());
@@ -70,7 +70,7 @@ impl Roots {
 /// Whether a skipped step may change the Secret or a reference to it. `changeable` has the ids of the makers that one may
 /// change. A step that sets only the namespace of a whole root keeps its own Secrets and their users together.
 fn may_be_changed(root: &Root, row: &Row<'_>, changeable: &HashSet<usize>) -> bool {
-    let mut borrowed = row.borrowed.iter().flat_map(|borrowed| &borrowed.makers);
+    let mut borrowed = row.borrowed.iter().flat_map(|borrowed| borrowed.makers.iter());
     root.unknowns.may_change_fields()
         || borrowed
             .any(|maker| root.unknowns.has(&[Unknown::Namespaces]) || changeable.contains(&maker.object.id))

@@ -50,7 +50,7 @@ pub const SHAPES: &[Shape] = &[
         count: 500,
         generate: keys_in_one_workload,
         code: 1,
-        prints: |count| evaluated(2 * count),
+        prints: |count| format!("and {} more of Secret", count - 6),
     },
     Shape {
         name: "contracts for the volumes of one workload",

@@ -1,6 +1,7 @@
 //! Remedies for a contract whose Secret is managed by a PostgreSQLTenant, an ExternalSecret or a similar object.
 
 use std::collections::HashMap;
+use std::rc::Rc;
 
 use serde_json::Value;
 
@@ -30,22 +31,20 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
     for Subject { object: contract, report, .. } in subjects {
         let Some(namespace) = &report.namespace else { continue };
         let Some(secret) = EffectiveContract::of_object(contract).secret_name else { continue };
-        let creates_secret = |object: &&Value| {
-            let makers = Maker::of_object(object, &ObjectRef::new(object, namespace, 0));
-            text_at(object, "/status/secretName") == secret
-                || makers.iter().any(|maker| maker.secret == secret)
-        };
 
         for problem in &mut report.problems {
-            let list = || server.list(Kind::PostgreSQLTenant, Some(namespace)).unwrap_or_default();
+            let list = || {
+                let all = server.list(Kind::PostgreSQLTenant, Some(namespace)).unwrap_or_default();
+                Tenants::new(all, namespace)
+            };
             let tenants = tenants.entry(namespace.clone()).or_insert_with(list);
-            let tenant = tenants.iter().filter(|tenant| !is_name_taken(tenant)).find(creates_secret);
+            let tenant = tenants.by_secret.get(secret);
             let mut maker = None;
             let remedy = if let Some(tenant) = tenant {
                 of_delivered(&problem.reason, contract, tenant)
             } else {
-                let all = makers.entry(namespace.clone()).or_insert_with(|| list_makers(server, namespace));
-                maker = all.iter().find(creates_secret);
+                let list = || by_secret(list_makers(server, namespace), namespace);
+                maker = makers.entry(namespace.clone()).or_insert_with(list).get(secret);
                 let is_edit = problem.reason == ContractReason::KeysInvalid.as_str()
                     && EffectiveContract::of_object(contract).external_secret.is_none();
                 let in_place_of_edit = || is_edit.then(|| of_secret(server, namespace, secret)).flatten();
@@ -61,24 +60,51 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
                 }
                 problem.faults.extend(maker.and_then(|maker| failure_of(maker, namespace)));
             } else if problem.reason == ContractReason::SecretNotFound.as_str() {
-                problem.faults.extend(tenants.iter().find_map(|tenant| mistaken_for(tenant, secret)));
+                problem.faults.extend(tenants.mistaken_for(secret));
             }
         }
     }
 }
 
+/// The Tenants of one namespace.
+struct Tenants {
+    by_secret: HashMap<String, Rc<Value>>,
+    /// The name of each Tenant's Secret, by the Tenant's name.
+    delivered: HashMap<String, String>,
+}
+
+impl Tenants {
+    fn new(mut all: Vec<Value>, namespace: &str) -> Self {
+        let names =
+            |tenant: &Value| Some((name_of(tenant).to_owned(), TenantView::of(tenant).status.secret_name?));
+        let delivered = all.iter().filter_map(names).collect();
+        all.retain(|tenant| !is_name_taken(tenant));
+        Self { by_secret: by_secret(all, namespace), delivered }
+    }
+
+    /// Names the Secret of a Tenant, if a contract has the name of that Tenant as its `secret`.
+    fn mistaken_for(&self, secret: &str) -> Option<String> {
+        let delivered = self.delivered.get(secret)?;
+        Some(format!("PostgreSQLTenant \"{secret}\" delivers Secret \"{delivered}\": did you mean that?"))
+    }
+}
+
+/// For each Secret, the first of `objects` that creates it.
+fn by_secret(objects: Vec<Value>, namespace: &str) -> HashMap<String, Rc<Value>> {
+    let mut index = HashMap::new();
+    for object in objects.into_iter().map(Rc::new) {
+        let makers = Maker::of_object(&object, &ObjectRef::new(&object, namespace, 0));
+        let reported = text_at(&object, "/status/secretName").to_owned();
+        for secret in makers.into_iter().map(|maker| maker.secret).chain([reported]) {
+            index.entry(secret).or_insert_with(|| Rc::clone(&object));
+        }
+    }
+    index
+}
+
 /// Whether `tenant` reports that the Secret with the name that it wants is not its own.
 fn is_name_taken(tenant: &Value) -> bool {
     conditions(tenant).iter().any(|condition| condition.reason == TenantReason::SecretNameTaken.as_str())
-}
-
-/// Names the Secret of `tenant`, if a contract has the name of that Tenant as its `secret`.
-fn mistaken_for(tenant: &Value, secret: &str) -> Option<String> {
-    if name_of(tenant) != secret {
-        return None;
-    }
-    let delivered = TenantView::of(tenant).status.secret_name?;
-    Some(format!("PostgreSQLTenant \"{secret}\" delivers Secret \"{delivered}\": did you mean that?"))
 }
 
 fn list_makers(server: &Server, namespace: &str) -> Vec<Value> {

@@ -1,9 +1,11 @@
 //! `FileNotMounted`: a variable or an argument names a file of a Secret, but the file will not exist. The Pod would start, and
 //! the program would fail.
 
+use std::collections::HashSet;
+
 use super::{Manifest, Scope};
 use crate::go::quote::quote_bounded;
-use crate::rules::facts::{Container, PodTemplate, Volume};
+use crate::rules::facts::{Container, Volume};
 use crate::rules::suggestion::nearest;
 use crate::rules::text::first_of;
 use crate::scan::collect::paths::{MountedPath, containers, literal_paths, origin, segments};
@@ -55,9 +57,12 @@ pub(super) fn unmounted_volumes(
     &Manifest { object, reference: workload, collected, .. }: &Manifest<'_>,
 ) -> Vec<Finding> {
     let Some(pod) = &collected.pod else { return Vec::new() };
+    let mounts = pod.init_containers.iter().chain(&pod.containers).flat_map(|it| &it.volume_mounts);
+    let mounted: HashSet<_> = mounts.map(|mount| &mount.name).collect();
+
     let finding = |volume: &Volume| {
         let source = volume.source.secrets().next()?;
-        if is_mounted(volume, pod) {
+        if mounted.contains(&volume.name) {
             return None;
         }
         let origin = containers(object, &workload.kind, pod).find_map(|(manifest, container)| {
@@ -77,11 +82,6 @@ pub(super) fn unmounted_volumes(
     };
 
     pod.volumes.iter().filter_map(finding).collect()
-}
-
-fn is_mounted(volume: &Volume, pod: &PodTemplate) -> bool {
-    let containers = pod.init_containers.iter().chain(&pod.containers);
-    containers.flat_map(|container| &container.volume_mounts).any(|mount| mount.name == volume.name)
 }
 
 /// Whether `path` has the volume's name in it, and no other volume provides the path.

@@ -45,10 +45,9 @@ impl Injection {
         }
     }
 
-    /// Adds contracts from another part of the repository. A contract that is already defined here takes precedence.
-    pub(crate) fn borrow_contracts(&mut self, namespace: &str, mut contracts: Contracts) {
-        contracts.retain(|name, _| !self.has_contract(namespace, name));
-        self.contracts.entry(namespace.to_owned()).or_default().append(&mut contracts);
+    /// Adds a contract from another part of the repository.
+    pub(crate) fn borrow_contract(&mut self, name: SecretName, contract: Contract) {
+        self.contracts.entry(name.namespace).or_default().insert(name.name, contract);
     }
 
     /// Declares that all contracts are added, and returns the workloads that have waited for them.

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::rc::Rc;
 
 use crate::scan::makers::{Maker, Role};
-use crate::scan::unknown::may_be;
+use crate::scan::unknown::{is_unknown, may_be};
 use crate::scan::{ObjectRef, SecretName};
 
 #[derive(Debug, Default)]
@@ -29,7 +30,7 @@ pub(crate) struct Rival {
 /// The objects in other parts of the repository that create a Secret or merge keys into it.
 #[derive(Debug, Default)]
 pub(crate) struct Borrowed {
-    pub(crate) makers: Vec<Maker>,
+    pub(crate) makers: Rc<[Rc<Maker>]>,
     /// All keys that `makers` provide, or `None` if the keys of any of them are unknown.
     pub(crate) keys: Option<BTreeSet<String>>,
     /// If only some of the user's clusters lack a key, a phrase that names them. `keys` then has only what they all get.
@@ -91,6 +92,8 @@ pub(crate) struct Possible {
     /// The first of them that would create the Secret.
     pub(crate) creator: Option<ObjectRef>,
     keys: BTreeSet<String>,
+    /// Those of `keys` that hold a placeholder.
+    unknown_keys: Vec<String>,
     /// Whether any of them does not list its keys.
     has_unlisted_keys: bool,
 }
@@ -104,11 +107,16 @@ impl Possible {
         for key in maker.keys.iter().flatten() {
             if !self.keys.contains(key) {
                 self.keys.insert(key.clone());
+                self.unknown_keys.extend(is_unknown(key).then(|| key.clone()));
             }
         }
     }
 
     pub(crate) fn may_write(&self, key: &str) -> bool {
-        self.has_unlisted_keys || self.keys.iter().any(|written| may_be(written, key))
+        let fits = |written: &String| may_be(written, key);
+        self.has_unlisted_keys
+            || self.keys.contains(key)
+            || self.unknown_keys.iter().any(fits)
+            || is_unknown(key) && self.keys.iter().any(fits)
     }
 }

@@ -10,6 +10,7 @@ pub(super) mod form;
 pub(super) mod injection;
 pub(super) mod invalid;
 pub(super) mod links;
+pub(super) mod mounts;
 pub(super) mod order;
 pub(super) mod paths;
 pub(super) mod registry;
@@ -45,7 +46,7 @@ use super::makers::{Maker, Makers, Presumptions};
 use super::redraw::Redrawn;
 use super::references::{Confidence, Mentions};
 use super::sops::Encrypted;
-use super::{Declaration, ObjectRef, SecretName};
+use super::{Declarations, ObjectRef, SecretName};
 use crate::api::Kind;
 use crate::rules::facts::{Lookup, SecretFacts};
 use crate::rules::plausibility::Implausible;
@@ -54,7 +55,7 @@ use crate::rules::plausibility::Implausible;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Settings {
     /// The Secrets declared with `--made-elsewhere`, which are created outside the scanned manifests.
-    pub(crate) made_elsewhere: Vec<Declaration>,
+    pub(crate) made_elsewhere: Rc<Declarations>,
     /// Whether `--complete` was given. If so, a Secret counts as missing unless a scanned object creates it.
     pub(crate) is_complete: bool,
     /// Whether the objects come from a cluster. If so, references are checked against the actual Secrets, not predicted

@@ -1,6 +1,7 @@
 //! Determines which objects will actually write a Secret, and which keys it will then have.
 
 use std::collections::BTreeSet;
+use std::rc::Rc;
 
 use super::Facts;
 use crate::scan::makers::{Maker, Role, any_creates, lasting, overrule};
@@ -12,7 +13,9 @@ impl Facts {
     /// objects that target it but will have no effect.
     pub(crate) fn makers_of(&self, secret: &SecretName) -> (Vec<&Maker>, Vec<&Maker>) {
         let (mut makers, ineffective) = self.split_makers(secret);
-        makers.extend(self.links.borrowed.get(secret).into_iter().flat_map(|borrowed| &borrowed.makers));
+        if let Some(borrowed) = self.links.borrowed.get(secret) {
+            makers.extend(borrowed.makers.iter().map(Rc::as_ref));
+        }
         (makers, ineffective)
     }
 
@@ -122,13 +125,13 @@ impl Facts {
 
     /// Whether `--made-elsewhere` names `secret`, whatever else makes it.
     pub(crate) fn is_declared(&self, secret: &SecretName) -> bool {
-        self.settings.made_elsewhere.iter().any(|it| it.covers(secret))
+        self.all_declarations(secret).next().is_some()
     }
 
     /// The keys that `makers` and `--made-elsewhere` list for `secret`. It may have others too.
     pub(crate) fn listed_keys<'a>(&'a self, secret: &SecretName, makers: &[&'a Maker]) -> BTreeSet<&'a str> {
         let made = lasting(makers).into_iter().flat_map(Maker::known_keys);
-        let declared = self.settings.made_elsewhere.iter().filter(|it| it.covers(secret));
+        let declared = self.all_declarations(secret);
         made.chain(declared.flat_map(|it| it.keys.iter().flatten())).map(String::as_str).collect()
     }
 
@@ -144,8 +147,15 @@ impl Facts {
     ) -> impl Iterator<Item = &Declaration> {
         let applies = |it: &&Declaration| {
             let adds_keys = it.keys.is_some() && !makers.iter().any(|maker| maker.decides_all_keys());
-            it.covers(secret) && (adds_keys || !any_creates(makers))
+            adds_keys || !any_creates(makers)
         };
-        self.settings.made_elsewhere.iter().filter(applies)
+        self.all_declarations(secret).filter(applies)
+    }
+
+    fn all_declarations<'a>(
+        &'a self,
+        secret: &SecretName,
+    ) -> impl Iterator<Item = &'a Declaration> + use<'a> {
+        self.settings.made_elsewhere.covering(secret).into_iter().map(|(_, declaration)| declaration)
     }
 }

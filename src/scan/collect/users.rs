@@ -131,11 +131,6 @@ impl Users {
         let secrets = self.referenced().into_iter().filter(|secret| !secret.is_anywhere());
         secrets.map(|secret| secret.namespace.clone()).collect()
     }
-
-    /// The namespaces of all objects that use Secrets, including workloads whose injection has not been evaluated yet.
-    pub(crate) fn namespaces(&self) -> BTreeSet<&str> {
-        self.iter().map(|user| user.object.namespace.as_str()).collect()
-    }
 }
 
 impl Facts {

@@ -7,7 +7,7 @@ mod unknowns;
 
 use std::collections::BTreeSet;
 
-pub(crate) use self::ignore::Ignore;
+pub(crate) use self::ignore::{Ignore, Ignores};
 use super::checks::{Draft, Scope, stale_pods};
 use super::{Finding, ScanReason, SecretName};
 use crate::rules::finding::Severity;
@@ -25,7 +25,7 @@ pub(crate) struct Graded {
     pub(crate) unchanged: BTreeSet<SecretName>,
 }
 
-pub(super) fn grade(scope: &Scope<'_>, drafts: Vec<Draft<'_>>, ignore: &[&Ignore]) -> Graded {
+pub(super) fn grade(scope: &Scope<'_>, drafts: Vec<Draft<'_>>, ignore: &Ignores) -> Graded {
     let findings = select(scope, drafts);
     let mut graded = match scope.change {
         Some(change) => base::compare(scope, change, findings),
@@ -35,7 +35,7 @@ pub(super) fn grade(scope: &Scope<'_>, drafts: Vec<Draft<'_>>, ignore: &[&Ignore
         lower_if_guessed(scope, finding);
         unknowns::lower_if_uncertain(scope, finding);
     }
-    let is_ignored = |finding: &mut Finding| ignore.iter().any(|entry| entry.matches(finding));
+    let is_ignored = |finding: &mut Finding| !ignore.accepting(finding).is_empty();
     graded.ignored = graded.findings.extract_if(.., is_ignored).collect();
     graded
 }

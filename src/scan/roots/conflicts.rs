@@ -2,7 +2,7 @@
 //!
 //! Two roots are known to share a cluster only if one entry deploys both to the same destination.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashSet};
 
 use super::possible::RootMaker;
 use super::{Destination, Environment, Role, Root};
@@ -17,26 +17,22 @@ pub(super) fn assign(roots: &mut [Root]) {
     let stray: HashSet<_> =
         (0..).zip(roots.iter()).filter(|(_, it)| it.role == Role::Stray).map(|it| it.0).collect();
 
-    let mut by_secret = HashMap::<_, Vec<Placed<'_>>>::new();
+    let mut by_secret = BTreeMap::<_, Vec<Placed<'_>>>::new();
     let is_known = |root: &Root| root.unbuilt.is_none() && !root.unknowns.may_change_objects();
     for (index, root) in roots.iter().enumerate().filter(|(_, root)| is_known(root)) {
-        let mut clusters: HashSet<_> = root.environments.iter().map(Environment::key).collect();
-        clusters.retain(|(_, destination)| !matches!(destination, Destination::Unreadable(_)));
         for RootMaker { maker, target, .. } in root.makers_with_targets() {
             let has_content = maker.is_plain() && maker.keys.is_some();
             if (maker.is_exclusive() || has_content) && maker.namespace.is_some() && !target.is_unknown() {
-                for cluster in &clusters {
-                    by_secret
-                        .entry((target.clone(), cluster.clone()))
-                        .or_default()
-                        .push((index, root, maker));
-                }
+                by_secret.entry(target).or_default().push((index, root, maker));
             }
         }
     }
+    by_secret.retain(|_, makers| makers.len() > 1);
 
     let mut rivals = BTreeMap::new();
-    for ((secret, (entry, destination)), makers) in by_secret.into_iter().collect::<BTreeMap<_, _>>() {
+    let in_clusters =
+        by_secret.iter().flat_map(|(secret, makers)| by_cluster(makers).map(move |it| (secret, it)));
+    for (secret, ((entry, destination), makers)) in in_clusters {
         let Some(&(_, first_root, first)) = makers.iter().find(|(.., it)| it.is_exclusive()) else {
             continue;
         };
@@ -63,6 +59,19 @@ pub(super) fn assign(roots: &mut [Root]) {
             root.estate.facts.links.rivals.push(rival);
         }
     }
+}
+
+/// Groups the `makers` of one Secret by the [key](Environment::key) of each cluster that gets them.
+fn by_cluster<'a>(makers: &[Placed<'a>]) -> impl Iterator<Item = ((usize, Destination), Vec<Placed<'a>>)> {
+    let mut groups = BTreeMap::<_, Vec<_>>::new();
+    for placed @ (_, root, _) in makers {
+        let mut clusters: HashSet<_> = root.environments.iter().map(Environment::key).collect();
+        clusters.retain(|(_, destination)| !matches!(destination, Destination::Unreadable(_)));
+        for cluster in clusters {
+            groups.entry(cluster).or_default().push(*placed);
+        }
+    }
+    groups.into_iter()
 }
 
 /// Whether `other` loses something to `owner`, or the other way round.

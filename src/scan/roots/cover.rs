@@ -56,6 +56,9 @@ impl Demand<'_> {
         counts: &dyn Fn(&Environment) -> bool,
     ) -> bool {
         let (placed, unplaced): (Vec<&Root>, Vec<&Root>) = makers.iter().partition(|it| it.is_placed());
+        if placed.iter().any(|it| cluster.twin_among(&it.environments).is_some_and(counts)) {
+            return true;
+        }
         let routes: Vec<_> = placed.iter().flat_map(|it| &it.environments).filter(|it| counts(it)).collect();
 
         routes.iter().any(|it| cluster.arrival_from(it) == Arrival::Surely)

@@ -1,13 +1,14 @@
 //! Resolves references across roots (sets of manifests that are applied as one unit).
 //!
 //! A root may use a Secret whose *maker*, such as an ExternalSecret, is defined in another root. If both roots can be
-//! applied to the same cluster, the first root *borrows* that maker, and the second is the *lender*. SecretContracts that
-//! inject variables are borrowed in the same way.
+//! applied to the same cluster, the first root *borrows* that maker, and the second is the *lender*.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::rc::Rc;
 
 use super::per_cluster::{self, Lender};
-use super::{Demand, Destination, Environment, Rivals, Root};
+use super::supply::Supply;
+use super::{Demand, Destination, Environment, Rivals, Root, Standpoint};
 use crate::scan::collect::links::Borrowed;
 use crate::scan::makers::Role;
 use crate::scan::{ObjectRef, SecretName};
@@ -39,6 +40,12 @@ pub(super) struct Lenders<'a> {
     creating: Index,
     /// The sets of manifests that only merge keys into a Secret, without creating it.
     merging: Index,
+    /// A number for each standpoint that a root has had.
+    standpoints: HashMap<Standpoint<'a>, usize>,
+    /// The supplies by standpoint, Secret, and whether the borrower creates the Secret.
+    reached: HashMap<(usize, &'a SecretName, bool), Rc<Supply<'a>>>,
+    /// The same supplies by Secret, and by the indices of the roots that create it and that merge keys into it.
+    supplies: HashMap<(&'a SecretName, [Vec<usize>; 2]), Rc<Supply<'a>>>,
 }
 
 impl<'a> Lenders<'a> {
@@ -63,7 +70,17 @@ impl<'a> Lenders<'a> {
             }
         }
         let unread = roots.iter().flat_map(|root| &root.unread_destinations).collect();
-        Self { roots, rivals, borrowers, unread, creating, merging }
+        Self {
+            roots,
+            rivals,
+            borrowers,
+            unread,
+            creating,
+            merging,
+            standpoints: HashMap::new(),
+            reached: HashMap::new(),
+            supplies: HashMap::new(),
+        }
     }
 
     /// Finds out which Secrets `root`, which has this `index`, can get from other roots. Returns two maps, both keyed by the
@@ -74,9 +91,9 @@ impl<'a> Lenders<'a> {
     /// `ForeignMaker` names one object that creates the Secret, even in another cluster. It is omitted if `root` creates the
     /// Secret.
     pub(crate) fn lend_to(
-        &self,
+        &mut self,
         index: usize,
-        root: &Root,
+        root: &'a Root,
     ) -> (BTreeMap<SecretName, Borrowed>, BTreeMap<SecretName, ForeignMaker>) {
         let mut all = BTreeMap::new();
         let mut foreign = BTreeMap::new();
@@ -84,21 +101,20 @@ impl<'a> Lenders<'a> {
         let is_known =
             |secret: &&SecretName| !root.facts().is_unknown(secret) && !root.may_be_deployed_unseen;
         let needs = per_cluster::needs(root);
+        let next = self.standpoints.len();
+        let standpoint = *self.standpoints.entry(root.standpoint(index)).or_insert(next);
 
         for secret in root.facts().users.referenced().into_iter().filter(is_known) {
-            let mut lenders = Vec::new();
-            if root.facts().own_makers(secret).is_empty() {
-                let out_of_reach;
-                (lenders, out_of_reach) = self.creators(root, secret);
-                foreign
-                    .extend(self.foreign_maker(root, &lenders, out_of_reach).map(|it| (secret.clone(), it)));
+            let is_own = !root.facts().own_makers(secret).is_empty();
+            let supply = self.supply(root, standpoint, secret, is_own);
+            if !is_own {
+                foreign.extend(self.foreign_maker(root, secret, &supply).map(|it| (secret.clone(), it)));
             }
-            self.add_merging(root, secret, &mut lenders);
 
-            if !lenders.is_empty() {
+            if !supply.lenders.is_empty() {
                 let others = self.borrowers.get(secret).map(Vec::as_slice).unwrap_or_default();
                 let demand = Demand { user: root, index, others, roots: self.roots, rivals: &self.rivals };
-                let mut borrowed = per_cluster::borrow(self, &demand, secret, needs.get(secret), &lenders);
+                let mut borrowed = per_cluster::borrow(self, &demand, secret, needs.get(secret), &supply);
                 borrowed.is_partial = foreign.get(secret).is_some_and(|it| it.unserved.is_some());
                 all.insert(secret.clone(), borrowed);
             }
@@ -106,57 +122,88 @@ impl<'a> Lenders<'a> {
         (all, foreign)
     }
 
-    /// Returns the other roots that create `secret` for `root`, and the nearest one that creates it elsewhere.
-    fn creators(&self, root: &Root, secret: &SecretName) -> (Vec<Lender<'a>>, Option<Lender<'a>>) {
-        let creator = |(index, holder): (usize, &'a Root)| {
-            let makers = holder.facts().own_makers(secret);
-            (!makers.is_empty()).then(|| Lender::new(index, holder, makers))
-        };
+    /// The makers that any root has borrowed, as (id of the object, name of the Secret).
+    pub(crate) fn into_lent(self) -> HashSet<(usize, String)> {
+        let makers = self.supplies.values().flat_map(|supply| supply.makers.iter());
+        makers.map(|maker| (maker.object.id, maker.secret.clone())).collect()
+    }
+
+    /// Returns the other roots that write `secret` for `root`. If the Secret is its own, it takes only merged keys.
+    fn supply(
+        &mut self,
+        root: &Root,
+        standpoint: usize,
+        secret: &'a SecretName,
+        is_own: bool,
+    ) -> Rc<Supply<'a>> {
+        if let Some(supply) = self.reached.get(&(standpoint, secret, is_own)) {
+            return Rc::clone(supply);
+        }
+
+        let creating = if is_own { Vec::new() } else { self.creators(root, secret) };
+        let merging = self.holders(&self.merging, secret).filter(|(_, it)| root.borrows_from(it));
+        let indices = [creating, merging.map(|(index, _)| index).collect()];
+        let roots = self.roots;
+        let supply = self.supplies.entry((secret, indices)).or_insert_with_key(|(_, [creating, merging])| {
+            let with_root = |index: &usize| Some((*index, roots.get(*index)?));
+            let mut lenders: Vec<_> =
+                creating.iter().filter_map(|it| creator(with_root(it)?, secret)).collect();
+            let only_merging =
+                merging.iter().filter(|it| lenders.binary_search_by_key(*it, |it| it.index).is_err());
+            let merging: Vec<_> = only_merging.filter_map(|it| merger(with_root(it)?, secret)).collect();
+            lenders.extend(merging);
+            Rc::new(Supply::new(lenders))
+        });
+
+        self.reached.insert((standpoint, secret, is_own), Rc::clone(supply));
+        Rc::clone(supply)
+    }
+
+    /// Returns the sorted indices of the other roots that may create `secret` for `root`.
+    fn creators(&self, root: &Root, secret: &SecretName) -> Vec<usize> {
         let holders =
-            self.holders(&self.creating, secret).filter(|(_, it)| root.shares_name_with(it, secret));
-        let (in_reach, mut others): (Vec<_>, Vec<_>) = holders.partition(|(_, it)| root.borrows_from(it));
-        let mut lenders: Vec<_> = in_reach.into_iter().filter_map(creator).collect();
+            || self.holders(&self.creating, secret).filter(|(_, it)| root.shares_name_with(it, secret));
+        let in_reach: Vec<_> = holders().filter(|(_, it)| root.borrows_from(it)).collect();
+        let has_creator = || in_reach.iter().any(|(_, it)| !it.facts().own_makers(secret).is_empty());
+        if !root.facts().is_declared(secret) || has_creator() {
+            return in_reach.iter().map(|(index, _)| *index).collect();
+        }
 
         // A declared Secret is applied by a script. A plain Secret in its folder is an example, but a SealedSecret is real.
-        if lenders.is_empty() && root.facts().is_declared(secret) {
-            let undeployed = others.iter().copied().filter(|(_, it)| root.may_share_cluster_with(it));
-            lenders.extend(undeployed.filter_map(creator));
-            lenders.retain(|lender| lender.makers.iter().all(|it| it.object.kind == "SealedSecret"));
-        }
-
-        if lenders.is_empty() {
-            others.sort_by_cached_key(|(_, holder)| std::cmp::Reverse(root.nearness(holder)));
-        }
-        (lenders, others.into_iter().find_map(creator))
+        let is_sealed =
+            |it: &Root| it.facts().own_makers(secret).iter().all(|it| it.object.kind == "SealedSecret");
+        holders()
+            .filter(|(_, it)| root.may_share_cluster_with(it) && is_sealed(it))
+            .map(|(index, _)| index)
+            .collect()
     }
 
-    /// Adds the other roots that only merge keys into `secret` for `root`.
-    fn add_merging(&self, root: &Root, secret: &SecretName, lenders: &mut Vec<Lender<'a>>) {
-        for (index, holder) in self.holders(&self.merging, secret).filter(|(_, it)| root.borrows_from(it)) {
-            let mut makers = holder.facts().makers.of_secret(&secret.namespace, &secret.name);
-            makers.retain(|maker| maker.role == Role::Merges);
-            if !makers.is_empty() && lenders.iter().all(|lender| lender.index != index) {
-                lenders.push(Lender::new(index, holder, makers));
-            }
-        }
+    /// Returns the nearest root that creates `secret` out of the reach of `root`.
+    fn creator_elsewhere(&self, root: &Root, secret: &SecretName) -> Option<Lender<'a>> {
+        let holders = self.holders(&self.creating, secret);
+        let mut others: Vec<_> =
+            holders.filter(|(_, it)| root.shares_name_with(it, secret) && !root.borrows_from(it)).collect();
+        others.sort_by_cached_key(|(_, holder)| std::cmp::Reverse(root.nearness(holder)));
+        others.into_iter().find_map(|holder| creator(holder, secret))
     }
 
-    /// Names an object that creates a Secret for `root`, or else the one that creates it elsewhere.
-    fn foreign_maker(
-        &self,
-        root: &Root,
-        creators: &[Lender<'_>],
-        elsewhere: Option<Lender<'_>>,
-    ) -> Option<ForeignMaker> {
-        let lender = creators.first().or(elsewhere.as_ref())?;
+    /// Names an object that creates `secret` for `root`, or else the one that creates it elsewhere.
+    fn foreign_maker(&self, root: &Root, secret: &SecretName, supply: &Supply<'a>) -> Option<ForeignMaker> {
+        let first = supply.lenders.first().filter(|it| it.creates());
+        let elsewhere = if first.is_none() { self.creator_elsewhere(root, secret) } else { None };
+        let lender = first.or(elsewhere.as_ref())?;
+
+        let is_served = |cluster: &Environment| {
+            supply.near(cluster).iter().any(|it| it.creates() && cluster.admits(it.root))
+        };
         let may_be_unread =
             |it: &&Environment| it.destination != Destination::Local && self.unread.contains(&it.destination);
         let environments = root.environments_of_users().iter();
-        let unserved = environments.filter(|cluster| !creators.iter().any(|it| cluster.admits(it.root)));
+        let unserved = environments.filter(|cluster| !is_served(cluster));
         let unserved = unserved.min_by_key(may_be_unread);
 
         // Without any maker, only a named cluster is worth a mention: its name may be misspelt.
-        let is_telling = |it: &&Environment| !creators.is_empty() || it.destination.name().is_some();
+        let is_telling = |it: &&Environment| first.is_some() || it.destination.name().is_some();
         Some(ForeignMaker {
             root: lender.index,
             object: lender.makers.first()?.object.clone(),
@@ -172,39 +219,24 @@ impl<'a> Lenders<'a> {
         secret: &SecretName,
     ) -> impl Iterator<Item = (usize, &'a Root)> + use<'a> {
         let slots = [secret, &SecretName::new(&secret.namespace, ""), &SecretName::new("", &secret.name)];
-        let numbers: BTreeSet<usize> =
+        let mut numbers: Vec<_> =
             slots.into_iter().filter_map(|slot| index.get(slot)).flatten().copied().collect();
+        numbers.sort_unstable();
+        numbers.dedup();
         let roots = self.roots;
         numbers.into_iter().filter_map(move |number| Some((number, roots.get(number)?)))
     }
 }
 
-/// Injects environment variables into the workloads of each root. A root uses its own SecretContracts, and those of other
-/// roots that can be applied to the same cluster.
-pub(super) fn lend_contracts(roots: &mut [Root]) {
-    let mut by_namespace: HashMap<&str, Vec<_>> = HashMap::new();
-    for root in roots.iter() {
-        for (namespace, contracts) in root.facts().injection.contracts.iter().filter(|(_, it)| !it.is_empty())
-        {
-            by_namespace.entry(namespace).or_default().push((root, contracts));
-        }
-    }
+/// `root` as a lender, if it creates `secret`.
+fn creator<'a>((index, root): (usize, &'a Root), secret: &SecretName) -> Option<Lender<'a>> {
+    let makers = root.facts().own_makers(secret);
+    (!makers.is_empty()).then(|| Lender::new(index, root, makers))
+}
 
-    let in_reach = |root: &Root| {
-        let mut found = Vec::new();
-        for namespace in root.facts().users.namespaces() {
-            let lenders =
-                by_namespace.get(namespace).into_iter().flatten().filter(|(it, _)| root.borrows_from(it));
-            found.extend(lenders.map(|(_, contracts)| (namespace.to_owned(), (*contracts).clone())));
-        }
-        found
-    };
-    let borrowed: Vec<_> = roots.iter().map(in_reach).collect();
-
-    for (root, borrowed) in roots.iter_mut().zip(borrowed) {
-        for (namespace, contracts) in borrowed {
-            root.estate.facts.injection.borrow_contracts(&namespace, contracts);
-        }
-        root.estate.finish_contracts(root.estate.is_complete());
-    }
+/// `root` as a lender, if it merges keys into `secret`.
+fn merger<'a>((index, root): (usize, &'a Root), secret: &SecretName) -> Option<Lender<'a>> {
+    let mut makers = root.facts().makers.of_secret(&secret.namespace, &secret.name);
+    makers.retain(|maker| maker.role == Role::Merges);
+    (!makers.is_empty()).then(|| Lender::new(index, root, makers))
 }

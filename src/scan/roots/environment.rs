@@ -68,8 +68,9 @@ pub(crate) struct Environment {
     file: String,
     /// The entries that are alternatives to this one.
     alternatives: Rc<HashSet<usize>>,
-    /// The destinations that get the same application as this one. They are other clusters, however they are written.
-    peers: Rc<BTreeSet<Place>>,
+    /// For the applications of this cluster, the destinations that get them. Those that differ from this one are other
+    /// clusters, however they are written.
+    peers: Rc<Vec<Rc<BTreeSet<Place>>>>,
 }
 
 impl Environment {
@@ -81,6 +82,35 @@ impl Environment {
     /// Equal for the environments that are [written the same way](Self::is_written_as).
     pub(crate) fn key(&self) -> (usize, Destination) {
         (self.entry, self.destination.clone())
+    }
+
+    /// Equal for the environments that [admit](Self::admits) the same roots.
+    pub(super) fn key_without_folders(&self) -> (usize, Destination) {
+        let Destination::Selected(selection) = &self.destination else { return self.key() };
+        let selector = selection.without_folders();
+        // A selector that no cluster can satisfy is still the same cluster as itself.
+        if selector.may_overlap(selection) {
+            (self.entry, Destination::Selected(selector))
+        } else {
+            self.key()
+        }
+    }
+
+    /// Equal for two environments if one surely gets what goes to the other.
+    pub(super) fn address(&self) -> (Option<usize>, &Destination) {
+        (self.destination.name().is_none().then_some(self.entry), &self.destination)
+    }
+
+    /// Looks up one of a root's `environments` that is surely this cluster. That is quick because they are sorted, but may
+    /// miss one.
+    pub(super) fn twin_among<'a>(&self, environments: &'a [Self]) -> Option<&'a Self> {
+        let in_entry = |entry: usize| {
+            let position =
+                environments.partition_point(|it| (it.entry, &it.destination) < (entry, &self.destination));
+            environments.get(position).filter(|it| self.surely_gets(it))
+        };
+        // The name of a cluster is the same in every entry.
+        in_entry(self.entry).or_else(|| in_entry(self.destination.name().and(environments.first())?.entry))
     }
 
     /// Whether both have the same entry and the same destination.
@@ -110,7 +140,11 @@ impl Environment {
     /// Whether their objects show that the two are different clusters.
     fn is_shown_apart_from(&self, other: &Self) -> bool {
         self.alternatives.contains(&other.entry)
-            || !self.peers.is_empty() && self.peers.contains(&other.place())
+            || self.destination != other.destination && self.has_peer(&other.place())
+    }
+
+    fn has_peer(&self, place: &Place) -> bool {
+        self.peers.iter().any(|places| places.contains(place))
     }
 
     /// How certain it is that what goes to `other` is in this cluster.
@@ -129,6 +163,9 @@ impl Environment {
 
     /// How certain it is that a root with these `environments` is in this cluster. One that has none may be anywhere.
     pub(crate) fn arrival(&self, environments: &[Self]) -> Arrival {
+        if environments.len() > 1 && self.twin_among(environments).is_some() {
+            return Arrival::Surely;
+        }
         environments.iter().map(|other| self.arrival_from(other)).max().unwrap_or(Arrival::Possibly)
     }
 
@@ -228,9 +265,8 @@ type Siblings = BTreeMap<Family, Rc<BTreeSet<Destination>>>;
 
 fn family(route: &Route) -> Option<Family> {
     let Destination::Selected(selection) = &route.destination else { return None };
-    let mut selector = Selection::default();
-    selector.override_with(selection);
-    (!selection.folders.is_empty()).then(|| (route.entry.clone(), route.pattern.clone(), selector))
+    (!selection.folders.is_empty())
+        .then(|| (route.entry.clone(), route.pattern.clone(), selection.without_folders()))
 }
 
 fn environments_of(
@@ -263,28 +299,35 @@ fn environments_of(
     environments
 }
 
-/// For each known destination, the others that get the same root, or a rival with mostly the same objects.
-fn peers(roots: &[Root]) -> BTreeMap<Place, Rc<BTreeSet<Place>>> {
-    let known = |root: &Root| -> Vec<Place> {
-        root.environments.iter().filter(|it| it.destination.is_known()).map(Environment::place).collect()
-    };
-    let places: Vec<_> = roots.iter().map(known).collect();
-    let rivals = Rivals::new(roots.iter().map(|root| &root.inventory));
+/// For each known destination, the sets of destinations that get one of its roots, or a rival with mostly the same objects.
+fn peers(roots: &[Root]) -> BTreeMap<Place, Rc<Vec<Rc<BTreeSet<Place>>>>> {
+    // The roots of a fleet's clusters often have the same objects, and are then compared with the others only once.
+    let mut applications = BTreeMap::<_, (&Inventory, BTreeSet<Place>)>::new();
+    for (index, root) in roots.iter().enumerate() {
+        let inventory = &root.inventory;
+        let alone = (!inventory.is_rival_of(inventory)).then_some(index);
+        let (_, places) =
+            applications.entry((inventory.key(), alone)).or_insert((inventory, BTreeSet::new()));
+        places
+            .extend(root.environments.iter().filter(|it| it.destination.is_known()).map(Environment::place));
+    }
+    let applications: Vec<_> = applications.into_values().filter(|(_, places)| !places.is_empty()).collect();
+    let rivals = Rivals::new(applications.iter().map(|(inventory, _)| *inventory));
 
-    let mut peers = BTreeMap::<Place, BTreeSet<Place>>::new();
-    for (root, own_places) in roots.iter().zip(&places).filter(|(_, places)| !places.is_empty()) {
-        let mut versions = rivals.of(&root.inventory);
-        versions.retain(|it| roots.get(*it).is_some_and(|it| root.inventory.is_mostly(&it.inventory)));
-        let all: BTreeSet<_> =
-            versions.iter().filter_map(|it| places.get(*it)).flatten().chain(own_places).collect();
+    // For each set of destinations, those of them to which it applies.
+    let mut groups = BTreeMap::<BTreeSet<&Place>, BTreeSet<&Place>>::new();
+    for (inventory, own) in &applications {
+        let rivals = rivals.of(inventory).into_iter().filter_map(|it| applications.get(it));
+        let versions = rivals.filter(|(other, _)| inventory.is_mostly(other));
+        groups.entry(versions.flat_map(|(_, places)| places).chain(own).collect()).or_default().extend(own);
+    }
 
-        for own in own_places {
-            // Destinations that disagree need no further evidence.
-            let is_open = |(_, other): &&&Place| {
-                own.1 != *other && (own.1.may_be(other) || own.1.may_be_alias_of(other))
-            };
-            peers.entry(own.clone()).or_default().extend(all.iter().filter(is_open).map(|it| (*it).clone()));
+    let mut peers = BTreeMap::<Place, Rc<Vec<_>>>::new();
+    for (group, members) in groups.into_iter().filter(|(group, _)| group.len() > 1) {
+        let group = Rc::new(group.into_iter().cloned().collect());
+        for member in members {
+            Rc::make_mut(peers.entry(member.clone()).or_default()).push(Rc::clone(&group));
         }
     }
-    peers.into_iter().map(|(own, others)| (own, Rc::new(others))).collect()
+    peers
 }

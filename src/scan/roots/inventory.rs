@@ -63,6 +63,13 @@ impl Inventory {
         self.all.contains(&digest(object))
     }
 
+    /// Equal for the sets of manifests that define the same objects.
+    pub(super) fn key(&self) -> Vec<u64> {
+        let mut objects = Vec::from_iter(self.all.iter().copied());
+        objects.sort_unstable();
+        objects
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.all.is_empty()
     }
@@ -75,6 +82,12 @@ impl Inventory {
 
     pub(crate) fn is_rival_of(&self, other: &Self) -> bool {
         !self.distinctive.is_disjoint(&other.distinctive)
+    }
+
+    /// Whether one distinctive object is in all of `roots`.
+    pub(super) fn are_all_rivals<'a>(roots: impl Iterator<Item = &'a Self> + Clone) -> bool {
+        let mut objects = roots.clone().take(1).flat_map(|first| &first.distinctive);
+        objects.any(|object| roots.clone().all(|root| root.distinctive.contains(object)))
     }
 
     /// Whether, on average, more than half of a set's distinctive objects are in the other too.

@@ -8,6 +8,7 @@
 //! at each cluster of the root by itself, and `cover` decides whether the makers are known to be there.
 
 mod conflicts;
+mod contracts;
 mod cover;
 mod cross_root;
 mod destination;
@@ -17,13 +18,14 @@ mod issuers;
 mod per_cluster;
 pub(super) mod possible;
 mod selection;
+mod supply;
 mod unused;
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 pub(crate) use self::cover::Demand;
 pub(crate) use self::cross_root::ForeignMaker;
-use self::cross_root::{Lenders, lend_contracts};
+use self::cross_root::Lenders;
 pub(crate) use self::destination::Destination;
 pub(crate) use self::environment::{Arrival, Environment, Route, assign as assign_environments};
 pub(crate) use self::inventory::{Inventory, Rivals};
@@ -109,7 +111,7 @@ pub(crate) struct Deployer {
 }
 
 /// How certain it is that a set of manifests, such as an overlay, is applied to a cluster.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) enum Role {
     /// The manifests are assumed to be applied.
     #[default]
@@ -122,6 +124,18 @@ pub(crate) enum Role {
     Named,
 }
 
+/// What [`Root::borrows_from`] reads of the borrower. It is equal for the folders that one generator gives to its clusters.
+#[derive(PartialEq, Eq, Hash)]
+struct Standpoint<'a> {
+    role: Role,
+    chart: Option<&'a str>,
+    entries: &'a [String],
+    clusters: Vec<(usize, Destination)>,
+    objects: Vec<u64>,
+    /// Only its objects keep a root from borrowing from its like, so one without any stands alone.
+    index: Option<usize>,
+}
+
 impl Root {
     pub(super) const fn facts(&self) -> &Facts {
         &self.estate.facts
@@ -130,6 +144,18 @@ impl Root {
     /// Whether this root can rely on the Secrets of another root.
     pub(super) fn borrows_from(&self, lender: &Self) -> bool {
         !self.takes_for_example(lender) && self.may_share_cluster_with(lender)
+    }
+
+    /// All that decides from which roots this one, which has this `index`, borrows.
+    fn standpoint(&self, index: usize) -> Standpoint<'_> {
+        Standpoint {
+            role: self.role,
+            chart: self.chart.as_deref(),
+            entries: &self.entries,
+            clusters: self.environments_of_users().iter().map(Environment::key_without_folders).collect(),
+            objects: self.inventory.key(),
+            index: self.inventory.is_empty().then_some(index),
+        }
     }
 
     /// Whether this root is applied, and `other` may not be.
@@ -167,7 +193,11 @@ impl Root {
     /// False if the deployers take the two roots to different clusters.
     pub(super) fn shares_environment_with(&self, other: &Self) -> bool {
         let environments = self.environments_of_users();
-        environments.is_empty() || environments.iter().any(|it| it.admits(other))
+        // Of a fleet's many clusters, look one up before trying all.
+        let has_first = || other.environments.first().is_some_and(|it| it.twin_among(environments).is_some());
+        environments.is_empty()
+            || environments.len() > 1 && has_first()
+            || environments.iter().any(|it| it.admits(other))
     }
 
     /// How near the folder of `other` is: the number of folders that both paths begin with, and whether it lies in this root's.
@@ -215,16 +245,15 @@ impl Roots {
     /// Links the roots, so that each can use the Secrets and SecretContracts of the others in the same cluster.
     pub(crate) fn new(mut roots: Vec<Root>) -> Self {
         environment::assign(&mut roots);
-        lend_contracts(&mut roots);
+        contracts::lend(&mut roots);
         issuers::lend(&mut roots);
         conflicts::assign(&mut roots);
         issuers::pass_to_listener_sets(&mut roots);
 
-        let lenders = Lenders::new(&roots);
+        let mut lenders = Lenders::new(&roots);
         let (borrowed, foreign): (Vec<_>, Vec<_>) =
             roots.iter().enumerate().map(|(index, root)| lenders.lend_to(index, root)).unzip();
-        let makers = borrowed.iter().flat_map(BTreeMap::values).flat_map(|borrowed| &borrowed.makers);
-        let mut lent: HashSet<_> = makers.map(|maker| (maker.object.id, maker.secret.clone())).collect();
+        let mut lent = lenders.into_lent();
         for ((root, borrowed), foreign) in roots.iter_mut().zip(borrowed).zip(foreign) {
             root.estate.facts.links.borrowed = borrowed;
             root.foreign_makers = foreign;

@@ -1,9 +1,11 @@
 //! Works out what a borrowed Secret has in each cluster of its user. A key that one cluster has does not help in another.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::rc::Rc;
 
 use super::cover::{self, Demand};
 use super::cross_root::Lenders;
+use super::supply::Supply;
 use super::{Arrival, Destination, Environment, Root};
 use crate::rules::text::first_of;
 use crate::scan::SecretName;
@@ -21,16 +23,25 @@ pub(super) struct Lender<'a> {
     pub(crate) makers: Vec<&'a Maker>,
     /// All keys that `makers` write, if those are known.
     keys: Option<BTreeSet<String>>,
+    /// Whether any key may be among them.
+    may_write_any: bool,
 }
 
 impl<'a> Lender<'a> {
     pub(super) fn new(index: usize, root: &'a Root, makers: Vec<&'a Maker>) -> Self {
         let sets: Option<Vec<_>> = makers.iter().map(|maker| root.facts().keys_of(maker)).collect();
-        Self { index, root, makers, keys: sets.map(|sets| sets.into_iter().flatten().collect()) }
+        let keys: Option<BTreeSet<_>> = sets.map(|sets| sets.into_iter().flatten().collect());
+        let may_write_any = keys.as_ref().is_none_or(|keys| keys.iter().any(|it| is_unknown(it)));
+        Self { index, root, makers, keys, may_write_any }
     }
 
-    fn creates(&self) -> bool {
+    pub(super) fn creates(&self) -> bool {
         any_creates(&self.makers)
+    }
+
+    /// Sorts the lenders as a [`Supply`] does.
+    fn position(&self) -> (bool, usize) {
+        (!self.creates(), self.index)
     }
 
     fn lists(&self, key: &str) -> bool {
@@ -44,7 +55,7 @@ impl<'a> Lender<'a> {
     }
 
     fn may_write(&self, key: &str) -> bool {
-        self.keys.as_ref().is_none_or(|keys| keys.contains(key) || keys.iter().any(|it| is_unknown(it)))
+        self.may_write_any || self.keys.as_ref().is_some_and(|keys| keys.contains(key))
     }
 }
 
@@ -88,20 +99,21 @@ pub(super) fn needs(root: &Root) -> HashMap<&SecretName, Need<'_>> {
     needs
 }
 
-/// Combines what `lenders` write into `secret`, as far as that holds in every cluster of its user.
+/// Combines what `supply` writes into `secret`, as far as that holds in every cluster of its user.
 pub(super) fn borrow(
     all: &Lenders<'_>,
     demand: &Demand<'_>,
     secret: &SecretName,
     need: Option<&Need<'_>>,
-    lenders: &[Lender<'_>],
+    supply: &Supply<'_>,
 ) -> Borrowed {
     let root = demand.user;
-    let mut borrowed = Borrowed { keys: keys_of(lenders), ..Borrowed::default() };
-    let Some(need) = need else { return with_makers(borrowed, lenders.iter()) };
+    let mut borrowed =
+        Borrowed { makers: Rc::clone(&supply.makers), keys: supply.keys.clone(), ..Borrowed::default() };
+    let Some(need) = need else { return borrowed };
 
     let mut own_keys = root.facts().listed_keys(secret, &root.facts().own_makers(secret));
-    if lenders.iter().flat_map(|lender| &lender.makers).any(|maker| maker.decides_all_keys()) {
+    if supply.decides_all_keys {
         own_keys
             .retain(|key| root.facts().own_makers(secret).iter().any(|it| it.known_keys().contains(*key)));
     }
@@ -110,7 +122,7 @@ pub(super) fn borrow(
     let environments = if root.environments.is_empty() { &anywhere } else { root.environments_of_users() };
     let mut lacking = Vec::new();
     for environment in environments {
-        let cluster = Cluster::new(all, demand, environment, lenders);
+        let cluster = Cluster::new(all, demand, environment, supply.near(environment));
         let makers = cluster.lenders.iter().flat_map(|lender| &lender.makers);
         borrowed.by_cluster.insert(makers.map(|maker| maker.object.id).collect());
         if cluster.lacks_any(&keys, &mut borrowed) {
@@ -120,56 +132,62 @@ pub(super) fn borrow(
 
     // A Secret that gets to a cluster only under another name, as that of a hub may, does not decide the keys there.
     let clusters = need.clusters(root);
-    let creators = roots_of(lenders, Lender::creates);
-    let is_by_alias = |cluster: &Environment| cover::arrival(cluster, &creators) == Arrival::UnderOtherName;
+    let arrival =
+        |cluster: &Environment| cover::arrival(cluster, &roots_of(supply.near(cluster), Lender::creates));
+    let is_by_alias = |cluster: &Environment| arrival(cluster) == Arrival::UnderOtherName;
     let is_only_by_alias = !clusters.is_empty() && clusters.iter().all(is_by_alias);
     lacking.retain(|cluster| !is_only_by_alias && !is_by_alias(cluster.environment));
     if lacking.is_empty() && environments.iter().chain(&clusters).any(is_by_alias) {
         borrowed.keys = None;
     }
 
-    let is_by_guess = |cluster: &Environment| cover::arrival(cluster, &creators) == Arrival::ByGuess;
+    let is_by_guess = |cluster: &Environment| arrival(cluster) == Arrival::ByGuess;
     borrowed.rests_on_guess = if lacking.is_empty() {
         environments.iter().all(is_by_guess)
     } else {
         lacking.iter().all(|cluster| is_by_guess(cluster.environment))
     };
     if lacking.is_empty() || borrowed.rests_on_guess {
-        require_cover(demand, &clusters, lenders, &keys, &mut borrowed);
+        require_cover(demand, &clusters, supply, &keys, &mut borrowed);
     }
 
-    let short: BTreeSet<_> = lacking.iter().flat_map(|it| &it.lenders).map(|lender| lender.index).collect();
-    let (first, rest): (Vec<_>, Vec<_>) = lenders.iter().partition(|it| short.contains(&it.index));
-    if let Some(cluster) = lacking.iter().find(|cluster| cluster.lenders.len() < lenders.len()) {
+    let short: BTreeMap<_, _> =
+        lacking.iter().flat_map(|it| &it.lenders).map(|it| (it.position(), *it)).collect();
+    if let Some(cluster) = lacking.iter().find(|cluster| cluster.lenders.len() < supply.lenders.len()) {
         let sets = lacking.iter().filter_map(|cluster| keys_of(cluster.lenders.iter().copied()));
         borrowed.keys = sets.reduce(|left, right| &left & &right);
-        borrowed.lacking_in = Some(if first.is_empty() {
+        borrowed.lacking_in = Some(if short.is_empty() {
             format!("in what {}", cluster.environment.describe())
         } else {
-            format!("as made in {}", first_of(first.iter().map(|it| it.root.name.clone()), MAX_NAMED))
+            format!("as made in {}", first_of(short.values().map(|it| it.root.name.clone()), MAX_NAMED))
         });
     }
 
     // A finding points to the first maker.
-    with_makers(borrowed, first.into_iter().chain(rest))
+    Borrowed { makers: supply.makers_from(short.into_values()), ..borrowed }
 }
 
 /// Records in `borrowed` if one of `clusters` is not known to get the Secret, or one of its `keys`.
 fn require_cover(
     demand: &Demand<'_>,
     clusters: &[Environment],
-    lenders: &[Lender<'_>],
+    supply: &Supply<'_>,
     keys: &[&str],
     borrowed: &mut Borrowed,
 ) {
-    let gap = |makers: &[&Root]| clusters.iter().find_map(|cluster| demand.gap(cluster, makers));
-    let creators = roots_of(lenders, Lender::creates);
-    if let Some(creator) = creators.first()
-        && let Some(cause) = gap(&creators)
+    let gap = |is_good: &dyn Fn(&Lender<'_>) -> bool| {
+        clusters.iter().find_map(|cluster| {
+            // Nearly always, the cluster's own lender is enough.
+            demand.gap(cluster, &roots_of(supply.near(cluster), is_good))?;
+            demand.gap(cluster, &roots_of(&supply.lenders, is_good))
+        })
+    };
+    if let Some(creator) = supply.lenders.iter().find(|it| it.creates())
+        && let Some(cause) = gap(&|it| it.creates())
     {
-        borrowed.doubt.get_or_insert(Doubt { lender: creator.name.clone(), cause });
+        borrowed.doubt.get_or_insert(Doubt { lender: creator.root.name.clone(), cause });
     }
-    let uncovered = keys.iter().filter(|key| gap(&roots_of(lenders, |it| it.lists(key))).is_some());
+    let uncovered = keys.iter().filter(|key| gap(&|it| it.lists(key)).is_some());
     borrowed.unconfirmed_keys.extend(uncovered.map(|key| (*key).to_owned()));
 }
 
@@ -177,12 +195,8 @@ fn roots_of<'a>(lenders: &[Lender<'a>], is_wanted: impl Fn(&Lender<'a>) -> bool)
     lenders.iter().filter(|it| is_wanted(it)).map(|it| it.root).collect()
 }
 
-fn with_makers<'a>(borrowed: Borrowed, lenders: impl Iterator<Item = &'a Lender<'a>>) -> Borrowed {
-    Borrowed { makers: lenders.flat_map(|it| &it.makers).copied().cloned().collect(), ..borrowed }
-}
-
 /// The keys that `lenders` write together, if all of those are known.
-fn keys_of<'a>(lenders: impl IntoIterator<Item = &'a Lender<'a>>) -> Option<BTreeSet<String>> {
+pub(super) fn keys_of<'a>(lenders: impl IntoIterator<Item = &'a Lender<'a>>) -> Option<BTreeSet<String>> {
     let sets: Vec<_> = lenders.into_iter().map(|it| it.keys.as_ref()).collect::<Option<_>>()?;
     Some(sets.into_iter().flatten().cloned().collect())
 }

@@ -4,6 +4,7 @@
 //! A possible maker proves nothing. It keeps the scan from saying that a Secret or a key is missing, or that the maker is
 //! unused.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use super::Root;
@@ -82,8 +83,10 @@ impl<'a> Index<'a> {
         }
         lists.extend(self.unnamed.iter().filter(|(other, _)| may_be(name, other)).map(|(_, list)| list));
 
-        let (writing, ineffective) = root.facts().makers_of(secret);
-        let certain: HashSet<usize> = writing.iter().chain(&ineffective).map(|it| it.object.id).collect();
+        let certain = LazyCell::new(move || {
+            let (writing, ineffective) = root.facts().makers_of(secret);
+            writing.iter().chain(&ineffective).map(|it| it.object.id).collect::<HashSet<_>>()
+        });
         lists.into_iter().flatten().filter(move |entry| {
             entry.may_write(target)
                 && !certain.contains(&entry.maker.object.id)

@@ -77,6 +77,10 @@ impl Selection {
         self.labels.extend(stronger.labels.clone());
     }
 
+    pub(super) fn without_folders(&self) -> Self {
+        Self { folders: Vec::new(), labels: self.labels.clone() }
+    }
+
     /// Whether one cluster can have the labels that both ask for.
     pub(super) fn may_overlap(&self, other: &Self) -> bool {
         self == other

@@ -7,7 +7,7 @@ use crate::cli::scan::report::{JsonObject, Outcome, Secret};
 use crate::rules::finding::Severity;
 use crate::scan::roots::{Role, Root};
 use crate::scan::unknown::is_unknown;
-use crate::scan::{Declaration, Evaluated, Evaluation, Finding, ObjectRef, Row, SecretName, redact};
+use crate::scan::{Declarations, Evaluated, Evaluation, Finding, ObjectRef, Row, SecretName, redact};
 
 /// Accumulates the Secrets that the overlays use.
 pub(crate) struct MergedSecrets<'a> {
@@ -15,13 +15,21 @@ pub(crate) struct MergedSecrets<'a> {
     in_use: BTreeSet<&'a SecretName>,
     /// The Secrets to list in the report. With `--base`, unchanged Secrets are left out.
     listed: BTreeMap<&'a SecretName, Secret>,
+    /// Each Secret with the sorted ids of the makers that a root has listed for it. Many roots may borrow the same makers.
+    makers: HashSet<(&'a SecretName, Vec<usize>)>,
     /// The result that each error and warning gives its Secret. Another root than the finding's may use that Secret.
     faulty: Vec<(SecretName, Outcome)>,
 }
 
 impl<'a> MergedSecrets<'a> {
     pub(crate) fn new(sources: &'a Sources) -> Self {
-        Self { sources, in_use: BTreeSet::new(), listed: BTreeMap::new(), faulty: Vec::new() }
+        Self {
+            sources,
+            in_use: BTreeSet::new(),
+            listed: BTreeMap::new(),
+            makers: HashSet::new(),
+            faulty: Vec::new(),
+        }
     }
 
     /// Adds the Secrets that one overlay uses. If another overlay has already added a Secret, the two entries are merged.
@@ -40,6 +48,9 @@ impl<'a> MergedSecrets<'a> {
         self.in_use.extend(evaluated.rows.iter().map(|row| row.secret));
         for row in evaluated.rows.iter().filter(|row| !evaluated.graded.unchanged.contains(row.secret)) {
             let mut secret = self.secret(row, worst.get(&Some(row.secret)).copied());
+            if self.adds_makers(row, secret.result) {
+                secret.made_by = row.made_by().into_iter().map(|maker| self.object(row, maker)).collect();
+            }
             if root.role != Role::Named {
                 secret.roots.push(root.name.clone());
             }
@@ -54,7 +65,7 @@ impl<'a> MergedSecrets<'a> {
                 std::mem::swap(known, &mut secret);
             }
 
-            let keys = known.keys.take().zip(secret.keys);
+            let keys = known.keys.take().zip(secret.keys.map(BTreeSet::from_iter));
             known.keys = keys.map(|(keys, also)| keys.into_iter().filter(|key| also.contains(key)).collect());
             known.made_elsewhere |= secret.made_elsewhere;
             known.made_by.extend(secret.made_by);
@@ -73,9 +84,13 @@ impl<'a> MergedSecrets<'a> {
         }
     }
 
-    /// Whether a `--made-elsewhere` pattern matches any Secret that is in use.
-    pub(crate) fn has_any(&self, declaration: &Declaration) -> bool {
-        self.in_use.iter().any(|secret| declaration.covers(secret))
+    /// The positions of those `declarations` that match a Secret in use.
+    pub(crate) fn matched_by(&self, declarations: &Declarations) -> HashSet<usize> {
+        self.in_use
+            .iter()
+            .flat_map(|secret| declarations.covering(secret))
+            .map(|(position, _)| position)
+            .collect()
     }
 
     /// Returns the number of Secrets in use, and the Secrets to list in the report.
@@ -95,17 +110,26 @@ impl<'a> MergedSecrets<'a> {
         (self.in_use.len(), self.listed.into_values().collect())
     }
 
-    fn secret(&self, row: &Row<'_>, worst: Option<Severity>) -> Secret {
-        let object = |object: &ObjectRef| {
-            let place = self.sources.get(&object.id).map(|source| source.place_of(Some(row.secret), None));
-            JsonObject {
-                kind: object.kind.clone(),
-                name: object.printable_name().to_owned(),
-                file: place.map(|place| place.file.to_string()),
-                line: place.map(|place| place.line),
-            }
-        };
+    /// Records the makers of `row`. Returns whether they are new, or go first in the Secret's list because of a worse `result`.
+    fn adds_makers(&mut self, row: &Row<'a>, result: Outcome) -> bool {
+        let mut ids: Vec<_> = row.made_by().iter().map(|maker| maker.id).collect();
+        ids.sort_unstable();
+        let is_new = self.makers.insert((row.secret, ids));
+        is_new || self.listed.get(row.secret).is_none_or(|known| result < known.result)
+    }
 
+    fn object(&self, row: &Row<'_>, object: &ObjectRef) -> JsonObject {
+        let place = self.sources.get(&object.id).map(|source| source.place_of(Some(row.secret), None));
+        JsonObject {
+            kind: object.kind.clone(),
+            name: object.printable_name().to_owned(),
+            file: place.map(|place| place.file.to_string()),
+            line: place.map(|place| place.line),
+        }
+    }
+
+    /// Describes the Secret of `row`, without its makers.
+    fn secret(&self, row: &Row<'_>, worst: Option<Severity>) -> Secret {
         let result = match (worst, row.evaluation()) {
             (Some(Severity::Error), _) => Outcome::Error,
             (Some(Severity::Warning), _) => Outcome::Warning,
@@ -124,9 +148,9 @@ impl<'a> MergedSecrets<'a> {
             name: redact::name(&row.secret.name).to_owned(),
             result,
             keys: keys.map(|keys| keys.iter().map(|key| redact::key(key).to_owned()).collect()),
-            made_by: row.made_by().into_iter().map(object).collect(),
+            made_by: Vec::new(),
             made_elsewhere: row.is_made_elsewhere,
-            used_by: row.users.iter().map(|(user, _)| object(&user.object)).collect(),
+            used_by: row.users.iter().map(|(user, _)| self.object(row, &user.object)).collect(),
             roots: Vec::new(),
         }
     }

@@ -7,6 +7,7 @@ use crate::rules::facts::Lookup;
 use crate::scan::collect::Facts;
 use crate::scan::makers::{Maker, any_creates};
 use crate::scan::references::Confidence;
+use crate::scan::unknown::is_unknown;
 use crate::scan::{SecretName, Use, User};
 
 impl Facts {
@@ -144,6 +145,7 @@ impl Facts {
             presumed,
             is_made_elsewhere,
             presence,
+            unknown_keys: keys.iter().flatten().filter(|key| is_unknown(key)).cloned().collect(),
             keys,
             listed_keys,
             uncertain_keys: if presence == Presence::Made {

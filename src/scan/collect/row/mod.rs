@@ -32,6 +32,8 @@ pub(crate) struct Row<'a> {
     pub(crate) presence: Presence,
     /// The Secret's keys, or `None` if the complete list is unknown.
     pub(crate) keys: Option<BTreeSet<String>>,
+    /// Those of `keys` that hold a placeholder.
+    unknown_keys: Vec<String>,
     /// The keys that the Secret is known to have if `keys` is `None`.
     pub(crate) listed_keys: BTreeSet<&'a str>,
     /// Those of the listed keys that their maker may leave out, such as the `ca.crt` of a Certificate.
@@ -138,7 +140,7 @@ impl Row<'_> {
             return false;
         }
         let may_be_written = is_unknown(key)
-            || keys.iter().any(|written| may_be(written, key))
+            || self.unknown_keys.iter().any(|written| may_be(written, key))
             || self.possible.is_some_and(|possible| possible.may_write(key));
         self.is_literal || !may_be_written
     }
