@@ -3,30 +3,28 @@
 //!
 //! Many checks need no API server: without one, the webhook reports that it is not ready, but still answers reviews.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use covenant::pki::{Authority, LeafRequest, Pair};
 use jiff::{SignedDuration, Timestamp};
+use tempfile::TempDir;
 
 /// The DNS name of the webhook's Service, which its certificate must match.
 pub(crate) const NAME: &str = "covenant-webhook.covenant-system.svc";
 
 /// The fixture for one check. Dropping it deletes its temporary folder.
 pub(crate) struct Rig {
-    folder: PathBuf,
+    folder: TempDir,
     pub(crate) authority: Authority,
     pub(crate) runtime: tokio::runtime::Runtime,
 }
 
 impl Rig {
     pub(crate) fn new(name: &str) -> Self {
-        let folder =
-            Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("bar-{name}-{}", std::process::id()));
-        let _ = std::fs::remove_dir_all(&folder);
-        std::fs::create_dir_all(&folder).unwrap();
+        let folder = TempDir::with_prefix_in(format!("bar-{name}-"), env!("CARGO_TARGET_TMPDIR")).unwrap();
         let (from, until) = validity();
         let authority = Authority::new("bar", from, until).unwrap();
         let runtime =
@@ -38,7 +36,7 @@ impl Rig {
     }
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {
-        self.folder.join(name)
+        self.folder.path().join(name)
     }
 
     pub(crate) fn write(&self, name: &str, content: &str) {
@@ -64,12 +62,6 @@ impl Rig {
         let der = pem::parse(pem).unwrap().into_contents();
         roots.add(der.into()).unwrap();
         Arc::new(roots)
-    }
-}
-
-impl Drop for Rig {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.folder);
     }
 }
 

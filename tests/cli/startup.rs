@@ -8,25 +8,22 @@ use std::process::{Output, Stdio};
 
 use covenant::pki::{Authority, LeafRequest};
 use harness::environment::Command;
+use tempfile::TempDir;
 
 const WEBHOOK: &str = env!("CARGO_BIN_EXE_covenant-webhook");
 const CONTROLLER: &str = env!("CARGO_BIN_EXE_covenant-controller");
 const COVENANT: &str = env!("CARGO_BIN_EXE_covenant");
 
 /// A temporary folder that is deleted on drop.
-struct Folder {
-    path: PathBuf,
-}
+struct Folder(TempDir);
 
 impl Folder {
-    fn new(name: &str) -> Self {
-        let path = std::env::temp_dir().join(format!("covenant-startup-{}-{name}", std::process::id()));
-        std::fs::create_dir_all(&path).unwrap();
-        Self { path }
+    fn new() -> Self {
+        Self(TempDir::new().unwrap())
     }
 
     fn write(&self, name: &str, content: &str) -> PathBuf {
-        let path = self.path.join(name);
+        let path = self.0.path().join(name);
         std::fs::write(&path, content).unwrap();
         path
     }
@@ -46,12 +43,6 @@ impl Folder {
             self.write("tls.key", pair.key_pem.pem()),
             self.write("other.key", other.key_pem.pem()),
         )
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.path);
     }
 }
 
@@ -87,11 +78,11 @@ fn flag(name: &str, path: &Path) -> String {
 
 #[test]
 fn a_certificate_that_cannot_be_used_is_named() {
-    let folder = Folder::new("certificate");
+    let folder = Folder::new();
     let (certificate, key, other_key) = folder.certificates();
     let rubbish =
         folder.write("rubbish.pem", "-----BEGIN CERTIFICATE-----\n????\n-----END CERTIFICATE-----\n");
-    let missing = folder.path.join("missing.crt");
+    let missing = folder.0.path().join("missing.crt");
 
     let webhook = |certificate: &Path, key: &Path, expected: &[&str]| {
         let certificate = flag("--tls-cert-file", certificate);
@@ -108,7 +99,7 @@ fn a_certificate_that_cannot_be_used_is_named() {
     webhook(&rubbish, &key, &["rubbish.pem", "certificate"]);
     webhook(&key, &key, &["tls.key holds no PEM certificate"]);
     webhook(&certificate, &certificate, &["tls.crt holds no PEM private key"]);
-    webhook(&folder.path, &key, &["cannot read"]);
+    webhook(folder.0.path(), &key, &["cannot read"]);
 }
 
 #[test]
@@ -130,12 +121,12 @@ fn a_certificate_has_exactly_one_source() {
 
 #[test]
 fn unusable_client_ca_is_named() {
-    let folder = Folder::new("clients");
+    let folder = Folder::new();
     let (certificate, key, _) = folder.certificates();
     let (certificate, key) = (flag("--tls-cert-file", &certificate), flag("--tls-key-file", &key));
     let empty = folder.write("clients.crt", "");
     for (path, words) in
-        [(&empty, "clients.crt holds no PEM certificate"), (&folder.path.join("gone"), "cannot read")]
+        [(&empty, "clients.crt holds no PEM certificate"), (&folder.0.path().join("gone"), "cannot read")]
     {
         let clients = flag("--client-ca-file", path);
         let arguments =
@@ -146,7 +137,7 @@ fn unusable_client_ca_is_named() {
 
 #[test]
 fn a_port_in_use_is_named_with_its_flag() {
-    let folder = Folder::new("port");
+    let folder = Folder::new();
     let (certificate, key, _) = folder.certificates();
     let (certificate, key) = (flag("--tls-cert-file", &certificate), flag("--tls-key-file", &key));
 
@@ -180,7 +171,7 @@ fn kubeconfig(server: &str) -> String {
 
 #[test]
 fn a_broken_kubeconfig_is_named() {
-    let folder = Folder::new("kubeconfig");
+    let folder = Folder::new();
     let broken = folder.write("broken", "clusters: [");
     let empty = folder.write("empty", "");
     let dangling = folder
@@ -189,7 +180,7 @@ fn a_broken_kubeconfig_is_named() {
         (broken, "broken"),
         (empty, "empty"),
         (dangling, "dangling"),
-        (folder.path.join("missing"), "missing"),
+        (folder.0.path().join("missing"), "missing"),
     ] {
         let path = flag("--kubeconfig", &path);
         refuses(CONTROLLER, &[&path, "--metrics-listen=127.0.0.1:0"], &["covenant-controller: ", name]);

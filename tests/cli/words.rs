@@ -1,6 +1,5 @@
 //! Tests `covenant explain`, `completions`, `man` and `--version`, and running the binary as a kubectl plugin.
 
-use std::path::{Path, PathBuf};
 use std::process::Output;
 
 use harness::environment::Command;
@@ -35,21 +34,14 @@ fn text(arguments: &[&str]) -> String {
     out
 }
 
-fn folder(name: &str) -> PathBuf {
-    let folder =
-        Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("cli-words-{name}-{}", std::process::id()));
-    let _ = std::fs::remove_dir_all(&folder);
-    std::fs::create_dir_all(&folder).unwrap();
-    folder
-}
-
 #[test]
 fn terms_in_the_output_can_be_explained() {
     let input = "apiVersion: secrets.codepop.tech/v1alpha1\nkind: SecretContract\nmetadata: {name: web}\nspec: {secretRef: {name: web}, requiredKeys: [{name: a}, {name: b, minLength: 9}, {name: c, envName: 9}]}\n---\n\
                  apiVersion: v1\nkind: Secret\nmetadata: {name: web}\nstringData: {b: short}\n";
-    let folder = folder("explain");
-    std::fs::write(folder.join("a.yaml"), input).unwrap();
-    std::fs::write(folder.join("b.yaml"), input.replace(", envName: 9", "").replace("web", "other")).unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("a.yaml"), input).unwrap();
+    std::fs::write(folder.path().join("b.yaml"), input.replace(", envName: 9", "").replace("web", "other"))
+        .unwrap();
 
     let output = Command::new(env!("CARGO_BIN_EXE_covenant"))
         .args(["check", "-o", "sarif", "."])
@@ -69,7 +61,6 @@ fn terms_in_the_output_can_be_explained() {
     for rule in rules.into_iter().chain(["TooShort", "InvalidSpec", "Released", "InputUnreadable"]) {
         assert!(text(&["explain", rule]).starts_with(&format!("{rule}  (")), "{rule}");
     }
-    std::fs::remove_dir_all(folder).unwrap();
 }
 
 #[test]
@@ -126,8 +117,8 @@ fn every_shell_gets_completions_for_every_command() {
     }
 
     // Check that a real bash can load the generated script and complete a command with it.
-    let folder = folder("completions");
-    std::fs::write(folder.join("covenant.bash"), text(&["completions", "bash"])).unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("covenant.bash"), text(&["completions", "bash"])).unwrap();
     let script = "set -e; source covenant.bash; COMP_WORDS=(covenant expl); COMP_CWORD=1; COMP_LINE='covenant expl'; _covenant covenant expl covenant; echo ${COMPREPLY[0]}";
 
     let output = Command::new("bash").args(["--norc", "-c", script]).current_dir(&folder).output().unwrap();
@@ -137,14 +128,13 @@ fn every_shell_gets_completions_for_every_command() {
         "{}",
         String::from_utf8_lossy(&output.stderr)
     );
-    std::fs::remove_dir_all(folder).unwrap();
 }
 
 #[test]
 fn every_command_has_a_man_page() {
     assert!(text(&["man"]).contains(".TH covenant 1"));
-    let folder = folder("man");
-    let pages = folder.join("man1");
+    let folder = tempfile::tempdir().unwrap();
+    let pages = folder.path().join("man1");
     assert_eq!(text(&["man", pages.to_str().unwrap()]), "");
     let subpages = COMMANDS.map(|command| format!("covenant-{command}"));
     for page in subpages.iter().map(String::as_str).chain(["covenant"]) {
@@ -152,18 +142,16 @@ fn every_command_has_a_man_page() {
         assert!(page.contains(".SH NAME"), "{page}");
         assert!(page.contains(".SH SYNOPSIS"), "{page}");
     }
-    std::fs::remove_dir_all(folder).unwrap();
 }
 
 #[cfg(unix)]
 #[test]
 fn symlink_works_as_a_kubectl_plugin() {
-    let folder = folder("plugin");
-    let plugin = folder.join("kubectl-covenant");
+    let folder = tempfile::tempdir().unwrap();
+    let plugin = folder.path().join("kubectl-covenant");
     std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_covenant"), &plugin).unwrap();
     let help = Command::new(&plugin).args(["check", "--help"]).output().unwrap();
     assert!(String::from_utf8(help.stdout).unwrap().contains("Usage: kubectl covenant check "));
-    std::fs::remove_dir_all(folder).unwrap();
 }
 
 #[test]

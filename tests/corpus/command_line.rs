@@ -13,7 +13,7 @@ use serde_json::Value;
 fn the_command_line_passes_every_case() {
     let cases: Vec<Case> =
         Case::all(None).into_iter().filter(|case| case.is_for(Place::CommandLine)).collect();
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("corpus-{}", std::process::id()));
+    let folder = tempfile::tempdir().unwrap();
 
     let wrong = Mutex::new(Vec::new());
     let next = AtomicUsize::new(0);
@@ -21,7 +21,7 @@ fn the_command_line_passes_every_case() {
         for _ in 0..4 {
             scope.spawn(|| {
                 while let Some(case) = cases.get(next.fetch_add(1, Ordering::Relaxed)) {
-                    let differences = check(case, &folder.join(&case.name));
+                    let differences = check(case, &folder.path().join(&case.name));
                     if !differences.is_empty() {
                         let text = format!("{}:\n  {}", case.name, differences.join("\n  "));
                         wrong.lock().unwrap_or_else(PoisonError::into_inner).push(text);
@@ -31,7 +31,6 @@ fn the_command_line_passes_every_case() {
         }
     });
 
-    let _ = std::fs::remove_dir_all(&folder);
     let wrong = wrong.into_inner().unwrap();
     assert!(wrong.is_empty(), "{} cases:\n{}", wrong.len(), wrong.join("\n"));
 }

@@ -1,7 +1,6 @@
 //! Checks that real pairs from `openssl` stay Ready with `policy.requirePlausibleValues`, for each type and encoding of key.
 
 use std::path::Path;
-use std::{fs, process};
 
 use harness::environment::Command;
 
@@ -62,8 +61,8 @@ fn output_of(script: &str, folder: &Path) -> Vec<u8> {
 #[test]
 #[ignore = "slow"]
 fn pairs_from_openssl_get_no_note() {
-    let folder = &Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("openssl-pairs-{}", process::id()));
-    fs::create_dir_all(folder).unwrap();
+    let temporary = tempfile::tempdir().unwrap();
+    let folder = temporary.path();
     output_of("openssl genpkey -genparam -algorithm DSA -out dsa-parameters", folder);
 
     for algorithm in ALGORITHMS {
@@ -88,6 +87,4 @@ fn pairs_from_openssl_get_no_note() {
             }
         }
     }
-
-    fs::remove_dir_all(folder).unwrap();
 }

@@ -2,7 +2,6 @@
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
-use std::path::PathBuf;
 use std::process::{Child, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
@@ -95,28 +94,26 @@ fn cut(line: &str) -> String {
 /// A running webhook process, killed on drop.
 struct Webhook {
     child: Child,
-    folder: PathBuf,
+    _folder: tempfile::TempDir,
     port: u16,
     trust: Arc<rustls::ClientConfig>,
 }
 
 impl Webhook {
     fn start() -> Self {
-        let folder =
-            PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(format!("corpus-tls-{}", std::process::id()));
-        std::fs::create_dir_all(&folder).unwrap();
+        let folder = tempfile::tempdir().unwrap();
         let now = covenant::process::clock::now();
         let hour = jiff::SignedDuration::from_hours(1);
         let authority = Authority::new("corpus", now - hour, now + hour).unwrap();
         let pair =
             authority.issue(LeafRequest::serving(SERVICE, now - hour, now + hour).dns_name(SERVICE)).unwrap();
-        let (certificate, key) = (folder.join("tls.crt"), folder.join("tls.key"));
+        let (certificate, key) = (folder.path().join("tls.crt"), folder.path().join("tls.key"));
         std::fs::write(&certificate, &pair.cert_pem).unwrap();
         std::fs::write(&key, pair.key_pem.pem()).unwrap();
 
         // This kubeconfig points at a closed port, so the webhook's caches stay empty. Validating a contract does not need
         // them.
-        let kubeconfig = folder.join("kubeconfig");
+        let kubeconfig = folder.path().join("kubeconfig");
         let nowhere = "{apiVersion: v1, kind: Config, current-context: c, \
             clusters: [{name: c, cluster: {server: \"https://127.0.0.1:1\"}}], users: [{name: c, user: {}}], \
             contexts: [{name: c, context: {cluster: c, user: c}}]}";
@@ -141,7 +138,7 @@ impl Webhook {
             .unwrap()
             .with_root_certificates(roots)
             .with_no_client_auth();
-        Self { child, folder, port, trust: Arc::new(trust) }
+        Self { child, _folder: folder, port, trust: Arc::new(trust) }
     }
 
     fn connect(&self) -> Connection {
@@ -161,7 +158,6 @@ impl Drop for Webhook {
     fn drop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
-        let _ = std::fs::remove_dir_all(&self.folder);
     }
 }
 

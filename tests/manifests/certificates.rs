@@ -99,7 +99,8 @@ fn self_managed_overlay_configures_both_processes_and_creates_their_secrets() {
 #[test]
 fn script_issues_and_renews_the_service_certificate_with_the_same_ca() {
     let script = repository().join("webhook-certs/make-certificate.sh");
-    let folder = std::env::temp_dir().join(format!("covenant-certificates-{}", std::process::id()));
+    let temporary = tempfile::tempdir().unwrap();
+    let folder = temporary.path().join("certificates");
     let run = || Command::new(&script).arg(&folder).output().unwrap();
 
     #[cfg(feature = "demo")]
@@ -136,5 +137,4 @@ fn script_issues_and_renews_the_service_certificate_with_the_same_ca() {
     fs::remove_file(folder.join("ca.key")).unwrap();
     assert_eq!(run().status.code(), Some(2), "no renewal without the authority's key");
     assert_eq!(fs::read(folder.join("ca.crt")).unwrap(), authority);
-    fs::remove_dir_all(&folder).unwrap();
 }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use harness::environment::Command;
 use harness::program::{self, Run};
 use serde_json::Value;
+use tempfile::TempDir;
 
 pub(crate) fn run(arguments: &[&str], folder: &Path, input: &str) -> Run {
     let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
@@ -19,15 +20,13 @@ pub(crate) fn run(arguments: &[&str], folder: &Path, input: &str) -> Run {
 /// A temporary folder for one test. Dropping it deletes the folder.
 pub(crate) struct Folder {
     pub(crate) path: PathBuf,
+    _temporary: TempDir,
 }
 
 impl Folder {
     pub(crate) fn new(name: &str) -> Self {
-        let path =
-            Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("cli-check-{name}-{}", std::process::id()));
-        let _ = std::fs::remove_dir_all(&path);
-        std::fs::create_dir_all(&path).unwrap();
-        Self { path }
+        let temporary = TempDir::with_prefix_in(format!("{name}-"), env!("CARGO_TARGET_TMPDIR")).unwrap();
+        Self { path: temporary.path().to_owned(), _temporary: temporary }
     }
 
     pub(crate) fn file(&self, name: &str, content: impl AsRef<[u8]>) -> &Self {
@@ -39,12 +38,6 @@ impl Folder {
 
     pub(crate) fn check(&self, arguments: &[&str]) -> Run {
         run(&[&["check"], arguments].concat(), &self.path, "")
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.path);
     }
 }
 
