@@ -133,13 +133,8 @@ impl Webhook {
 
     /// Sends a GET request to the webhook's health and metrics port. Returns the status code and the body.
     pub(crate) fn get(&self, path: &str) -> (u16, String) {
-        use std::io::{Read as _, Write as _};
-        let mut stream = std::net::TcpStream::connect(self.health).unwrap();
-        write!(stream, "GET {path} HTTP/1.1\r\nHost: health\r\nConnection: close\r\n\r\n").unwrap();
-        let mut text = String::new();
-        stream.read_to_string(&mut text).unwrap();
-        let status = text.split(' ').nth(1).and_then(|code| code.parse().ok()).unwrap_or_default();
-        (status, text.split_once("\r\n\r\n").map_or("", |(_, body)| body).to_owned())
+        let response = harness::health::ask(self.health.port(), path).expect("the health listener answers");
+        (response.code, response.body)
     }
 
     /// Scrapes the webhook, and sums the series of the metric `name` that have all of `labels`.

@@ -4,7 +4,7 @@ use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
 
-use harness::vault::{Vault, exchange};
+use harness::vault::Vault;
 use harness::world::wire::Fault;
 
 #[derive(Default)]
@@ -104,4 +104,11 @@ fn serve(mut client: &TcpStream, port: u16, plan: &Mutex<Plan>) -> io::Result<()
         Some(Fault::KillAfter(kill)) => exchange(port, &request).map(|_| kill()),
         Some(Fault::LoseReply) => exchange(port, &request).map(drop),
     }
+}
+
+/// Sends a raw HTTP/1.0 request to a local port, and reads the response until the server closes the connection.
+fn exchange(port: u16, request: &str) -> io::Result<String> {
+    let mut stream = TcpStream::connect(("127.0.0.1", port))?;
+    stream.write_all(request.as_bytes())?;
+    io::read_to_string(stream)
 }

@@ -1,7 +1,6 @@
 //! Helpers to query the health and metrics endpoints of a local webhook or controller process.
 
-use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
+use http::Request;
 
 /// Returns a free port that no other test will be given.
 pub fn free_port() -> u16 {
@@ -17,15 +16,14 @@ pub struct Response {
 
 /// Sends an HTTP GET to a local port. Returns `None` if nothing is listening.
 pub fn ask(port: u16, path: &str) -> Option<Response> {
-    let mut stream = TcpStream::connect(("127.0.0.1", port)).ok()?;
-    stream.set_read_timeout(Some(crate::PATIENCE)).ok()?;
-    // With HTTP/1.0, the body does not come in chunks.
-    write!(stream, "GET {path} HTTP/1.0\r\nHost: localhost\r\nConnection: close\r\n\r\n").ok()?;
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).ok()?;
-    let code = answer.split(' ').nth(1)?.parse().ok()?;
-    let (_, body) = answer.split_once("\r\n\r\n")?;
-    Some(Response { code, body: body.to_owned() })
+    send(Request::get(format!("http://127.0.0.1:{port}{path}")).body("").unwrap())
+}
+
+/// Sends a request over plain HTTP, and never through a proxy. Returns `None` if there is no answer.
+pub fn send(request: Request<&str>) -> Option<Response> {
+    let config = ureq::Agent::config_builder().proxy(None).http_status_as_error(false);
+    let mut response = config.timeout_global(Some(crate::PATIENCE)).build().new_agent().run(request).ok()?;
+    Some(Response { code: response.status().as_u16(), body: response.body_mut().read_to_string().ok()? })
 }
 
 /// Scrapes `/metrics`, and returns the value of the series `line`, or 0 if the series does not exist.

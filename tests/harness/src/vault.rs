@@ -1,9 +1,6 @@
 //! Runs a real Vault server, configured as described in `docs/operate/openbao.md`. Vault's licence (BUSL-1.1) permits use in tests,
 //! and Covenant never distributes it.
 
-use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
-
 use covenant::controlplane::{Processes, from_conda_forge};
 use covenant::pki::{Authority, LeafRequest};
 use serde_json::{Value, json};
@@ -192,23 +189,13 @@ impl Vault {
 
     /// Sends a request with the root token, and returns the HTTP status and the JSON body.
     pub fn call(&self, method: &str, path: &str, body: &Value) -> (u16, Value) {
-        let (body, token) = (body.to_string(), &self.root_token);
-        let length = body.len();
-        let request = format!(
-            "{method} /v1/{path} HTTP/1.0\r\nX-Vault-Token: {token}\r\nContent-Length: {length}\r\n\r\n{body}"
-        );
-        let reply = exchange(self.plain_port, &request).unwrap();
-        let (head, body) = reply.split_once("\r\n\r\n").unwrap();
-        (head.split(' ').nth(1).unwrap().parse().unwrap(), serde_json::from_str(body).unwrap_or_default())
+        let url = format!("http://127.0.0.1:{}/v1/{path}", self.plain_port);
+        let request =
+            http::Request::builder().method(method).uri(url).header("X-Vault-Token", &self.root_token);
+        let reply =
+            crate::health::send(request.body(body.to_string().as_str()).unwrap()).expect("Vault answers");
+        (reply.code, serde_json::from_str(&reply.body).unwrap_or_default())
     }
-}
-
-/// Sends a raw HTTP/1.0 request to a local port, and reads the response until the server closes the connection.
-pub fn exchange(port: u16, request: &str) -> std::io::Result<String> {
-    let mut stream = TcpStream::connect(("127.0.0.1", port))?;
-    stream.write_all(request.as_bytes())?;
-    let mut reply = String::new();
-    stream.read_to_string(&mut reply).map(|_| reply)
 }
 
 impl Store for Vault {

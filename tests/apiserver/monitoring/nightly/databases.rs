@@ -1,8 +1,5 @@
 //! Checks which alerts normal work and damaged databases give.
 
-use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
-
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use harness::audit::{AuditEvent, audit};
@@ -19,10 +16,8 @@ use super::{Server, start_controller};
 const TENANT: &str = "postgresqltenant";
 
 fn set_log_level_to_info(port: u16) {
-    let mut stream = TcpStream::connect(("127.0.0.1", port)).unwrap();
-    write!(stream, "PUT /debug/flags/log-level HTTP/1.0\r\nContent-Length: 4\r\n\r\ninfo").unwrap();
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).unwrap();
+    let request = hyper::Request::put(format!("http://127.0.0.1:{port}/debug/flags/log-level"));
+    let answer = harness::health::send(request.body("info").unwrap()).unwrap().body;
     assert!(answer.ends_with("ok"), "{answer}");
 }
 
