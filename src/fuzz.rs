@@ -7,6 +7,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::{env, fs, thread};
 
+use fastrand::Rng;
+
 const VARIABLE: &str = "COVENANT_TEST_MUTATIONS";
 
 /// Text that has a meaning in YAML, JSON or a patch, or that is at the edge of a range.
@@ -23,10 +25,10 @@ pub(crate) fn check(cases: u64, samples: &[Vec<u8>], read: impl Fn(&[u8]) -> boo
     let chosen = chosen_cases();
     let mut accepted = 0;
     for case in chosen.clone().unwrap_or(1..=cases) {
-        let mut random = Random(case);
-        let mut input = random.pick(samples).clone();
-        for _ in 0..*random.pick(&[1, 1, 2, 3, 8]) {
-            let other = random.pick(samples);
+        let mut random = Rng::with_seed(case);
+        let mut input = random.choice(samples).unwrap().clone();
+        for _ in 0..random.choice([1, 1, 2, 3, 8]).unwrap() {
+            let other = random.choice(samples).unwrap();
             mutate(&mut input, other, &mut random);
         }
 
@@ -72,59 +74,39 @@ pub(crate) fn samples(path: impl AsRef<Path>) -> Vec<Vec<u8>> {
 }
 
 /// Makes one change. Exchanging whole words, values and lines often keeps the syntax valid, and so reaches deeper code.
-fn mutate(input: &mut Vec<u8>, other: &[u8], random: &mut Random) {
+fn mutate(input: &mut Vec<u8>, other: &[u8], random: &mut Rng) {
     const WORD: &[u8] = b" \n,:/[]{}\"";
     const VALUE: &[u8] = b" \n,:[]{}";
     const LINE: &[u8] = b"\n";
 
-    let at = random.below(input.len() + 1);
+    let at = random.usize(..=input.len());
     let byte = at..input.len().min(at + 1);
-    let delimiters = *random.pick(&[WORD, VALUE, LINE]);
-    let part = random.part(input, delimiters);
+    let delimiters = random.choice([WORD, VALUE, LINE]).unwrap();
+    let part = part_of(input, delimiters, random);
 
-    let (range, new) = match random.below(12) {
-        0 => (byte, vec![random.number().to_le_bytes()[0]]),
-        1 => (byte.clone(), input[byte].iter().map(|old| old ^ (1_u8 << random.below(8))).collect()),
+    let (range, new) = match random.usize(..12) {
+        0 => (byte, vec![random.u8(..)]),
+        1 => (byte.clone(), input[byte].iter().map(|old| old ^ (1_u8 << random.usize(..8))).collect()),
         2 => (byte, Vec::new()),
         3 => (at..input.len(), Vec::new()),
-        4 | 5 => (at..at, random.pick(TOKENS).as_bytes().to_vec()),
-        6 | 7 => (part, random.pick(TOKENS).as_bytes().to_vec()),
+        4 | 5 => (at..at, random.choice(TOKENS).unwrap().as_bytes().to_vec()),
+        6 | 7 => (part, random.choice(TOKENS).unwrap().as_bytes().to_vec()),
         8 => (part, Vec::new()),
         9 => {
             let with_delimiter = &input[part.start..input.len().min(part.end + 1)];
-            let times = if with_delimiter.len() < 20 { *random.pick(&[1, 300]) } else { 1 };
+            let times = if with_delimiter.len() < 20 { random.choice([1, 300]).unwrap() } else { 1 };
             (part.start..part.start, with_delimiter.repeat(times))
         }
-        _ => (part, other[random.part(other, delimiters)].to_vec()),
+        _ => (part, other[part_of(other, delimiters, random)].to_vec()),
     };
     input.splice(range, new);
 }
 
-/// The generator SplitMix64, whose output differs well even for successive seeds.
-struct Random(u64);
-
-impl Random {
-    fn number(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ (mixed >> 31)
-    }
-
-    fn below(&mut self, limit: usize) -> usize {
-        usize::try_from(self.number() % limit as u64).unwrap()
-    }
-
-    fn pick<'a, T>(&mut self, items: &'a [T]) -> &'a T {
-        &items[self.below(items.len())]
-    }
-
-    /// A range of `bytes` between two delimiters.
-    fn part(&mut self, bytes: &[u8], delimiters: &[u8]) -> Range<usize> {
-        let at = self.below(bytes.len() + 1);
-        let is_inside = |byte: &&u8| !delimiters.contains(byte);
-        let before = bytes[..at].iter().rev().take_while(is_inside).count();
-        let after = bytes[at..].iter().take_while(is_inside).count();
-        at - before..at + after
-    }
+/// A random range of `bytes` between two delimiters.
+fn part_of(bytes: &[u8], delimiters: &[u8], random: &mut Rng) -> Range<usize> {
+    let at = random.usize(..=bytes.len());
+    let is_inside = |byte: &&u8| !delimiters.contains(byte);
+    let before = bytes[..at].iter().rev().take_while(is_inside).count();
+    let after = bytes[at..].iter().take_while(is_inside).count();
+    at - before..at + after
 }

@@ -12,19 +12,15 @@ const SECRETS: [&str; 3] = ["mail", "db", "tls"];
 
 /// Generates the files of one random test case.
 struct Generator {
-    state: u64,
+    random: fastrand::Rng,
     files: Vec<String>,
     /// The names of the Secrets that a `secretGenerator` in this test case has already created.
     generated: Vec<&'static str>,
 }
 
 impl Generator {
-    /// Returns a pseudo-random number below `bound`, using SplitMix64.
     fn below(&mut self, bound: usize) -> usize {
-        self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.state ^ (self.state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        usize::try_from((mixed ^ (mixed >> 31)) >> 33).unwrap() % bound
+        self.random.usize(..bound)
     }
 
     fn one_in(&mut self, cases: usize) -> bool {
@@ -156,7 +152,8 @@ impl Generator {
 
     /// Generates one test case: a base and one or two overlays on top of it, each of which may include a component.
     fn case(seed: u64) -> String {
-        let mut this = Self { state: seed, files: Vec::new(), generated: Vec::new() };
+        let mut this =
+            Self { random: fastrand::Rng::with_seed(seed), files: Vec::new(), generated: Vec::new() };
         let objects: Vec<_> = (0..5).map(|index| this.object(index, false)).collect();
         this.file("base/objects.yaml", &objects);
         let mut resource = "objects.yaml".to_owned();

@@ -27,7 +27,7 @@ pub(super) struct Seed {
 
 /// Picks one of `seeds` and mutates it. `number` seeds the random generator.
 pub(super) fn mutant(seeds: &[Seed], number: u64) -> Mutant {
-    let mut dice = Dice::new(number);
+    let mut dice = Dice(fastrand::Rng::with_seed(number));
     let seed = dice.one_of(seeds);
     let donor = &dice.one_of(seeds).review;
     let mut review = seed.review.clone();
@@ -309,25 +309,13 @@ fn edit(body: &mut Vec<u8>, dice: &mut Dice, other: &[u8]) -> usize {
     at
 }
 
-/// A seeded pseudo-random generator (SplitMix64).
-pub(super) struct Dice(u64);
+/// A seeded pseudo-random generator.
+pub(super) struct Dice(fastrand::Rng);
 
 impl Dice {
-    fn new(number: u64) -> Self {
-        Self(number.wrapping_mul(0xD134_2543_DE82_EF95))
-    }
-
-    fn next(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
-        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);
-        mixed ^ (mixed >> 31)
-    }
-
     /// Returns a random number below `end`, or 0 if `end` is 0.
     fn below(&mut self, end: usize) -> usize {
-        let end = u64::try_from(end).unwrap_or(u64::MAX).max(1);
-        usize::try_from(self.next() % end).unwrap_or_default()
+        self.0.usize(..end.max(1))
     }
 
     fn one_of<'a, T>(&mut self, all: &'a [T]) -> &'a T {

@@ -41,7 +41,7 @@ enum Fault {
 
 struct Model {
     seed: u64,
-    random: u64,
+    random: fastrand::Rng,
     world: World,
     histories: [History; SECRETS],
     /// When each contract last had to block each workload.
@@ -56,7 +56,7 @@ impl Model {
         let world = World { now: 0, secrets: Vec::new(), workloads: Vec::new() };
         let mut model = Self {
             seed,
-            random: seed,
+            random: fastrand::Rng::with_seed(seed),
             world,
             histories: [History::default(); SECRETS],
             blocked: BTreeMap::new(),
@@ -82,8 +82,7 @@ impl Model {
     }
 
     fn draw(&mut self, bound: usize) -> usize {
-        self.random = self.random.wrapping_mul(0x5851_f42d_4c95_7f2d).wrapping_add(0x1405_7b7e_f767_814f);
-        usize::try_from(self.random >> 33).unwrap() % bound
+        self.random.usize(..bound)
     }
 
     fn draw_workloads(&mut self) -> Vec<usize> {
