@@ -177,3 +177,28 @@ fn an_orphaned_role_joins_the_notes_at_its_second_inspection() {
     assert!(note.starts_with("roles left on the server"), "{note}");
     assert!(note.ends_with(&format!("; {MISSING}")), "{note}");
 }
+
+#[test]
+fn only_five_minutes_of_logins_that_time_out_silence_one_database() {
+    let mut fixture = Fixture::ready();
+    let start = fixture.now;
+    for (minutes, has_login_timed_out, expected) in [
+        (1, true, false),
+        (5, true, false),
+        (6, true, true),
+        (7, false, false),
+        (20, false, false),
+        (21, true, false),
+    ] {
+        fixture.now = start + minutes * MINUTE;
+        let check =
+            Check { has_login_timed_out, ..Observation::Unreachable { message: "no login".into() }.into() };
+
+        let affected = fixture.record(fixture.check_epoch(), check);
+
+        let silence = fixture.store.silence(&fixture.job.database);
+        assert_eq!(silence == crate::controller::database::binding::Silence::Lasting, expected, "{minutes}");
+        assert!(affected.contains(&tenant_key()), "{minutes}");
+        fixture.deliver(fixture.epoch());
+    }
+}
