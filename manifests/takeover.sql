@@ -39,6 +39,8 @@ DECLARE
   admin_name text := current_setting('takeover.admin_name');
   group_name text := current_setting('takeover.group_name');
   marker text := 'covenant:' || (pgdb #>> '{metadata,uid}');
+  recipient text := coalesce((pgdb #>> '{spec,tenantRef,namespace}') || '/' || (pgdb #>> '{spec,tenantRef,name}'),
+                             pgdb #>> '{metadata,annotations,database.ayatori.ddupan.top/reserved-for}');
   reason text := jsonb_path_query_first(pgdb, '$.status.conditions[*] ? (@.type == "Ready").reason') #>> '{}';
   -- Since PostgreSQL 16, a membership has options, and CREATEROLE reaches only roles on which it has the ADMIN option.
   has_options boolean := current_setting('server_version_num')::int >= 160000;
@@ -72,6 +74,10 @@ BEGIN
     END IF;
     IF pgdb #>> '{spec,reclaimPolicy}' <> 'Retain' THEN
       faults := faults || text 'Deleting the Tenant would drop the data. Set spec.reclaimPolicy of the PostgreSQLDatabase to Retain.';
+    END IF;
+    IF recipient IS NULL THEN
+      faults := faults || text 'The PostgreSQLDatabase has no Tenant, so one of any namespace could take the data. Set its annotation '
+        'database.ayatori.ddupan.top/reserved-for to the NAMESPACE/NAME of the Tenant that is to get it.';
     END IF;
     -- Only a Conflict shows that Covenant has found these names on the Instance's server. The marker shows an earlier run.
     IF reason IS DISTINCT FROM 'Conflict' AND shobj_description(login.oid, 'pg_authid') IS DISTINCT FROM marker THEN
@@ -167,8 +173,8 @@ BEGIN
   IF faults <> '{}' THEN
     -- With the wrong PostgreSQLDatabase, the advice below would be about another team's role.
     RAISE E'Nothing was changed.%\n- %',
-      coalesce(' The variable pgdb holds the PostgreSQLDatabase of the Tenant ' || (pgdb #>> '{spec,tenantRef,namespace}') || '/'
-               || (pgdb #>> '{spec,tenantRef,name}') || '. If you meant another one, correct that first and ignore the rest.', ''),
+      coalesce(' The variable pgdb holds the PostgreSQLDatabase of the Tenant ' || recipient
+               || '. If you meant another one, correct that first and ignore the rest.', ''),
       array_to_string(faults, E'\n- ');
   END IF;
 
@@ -197,12 +203,11 @@ BEGIN
   EXECUTE format('ALTER ROLE %I IN DATABASE %I RESET role', login_name, here.datname);
   EXECUTE format('ALTER ROLE %I NOCREATEDB', login_name);
   EXECUTE format('COMMENT ON ROLE %I IS %L', login_name, marker);
+  PERFORM set_config('takeover.recipient', recipient, true);
 END $$;
 
-SELECT format('The role is marked. %s gets the data of the database %I, on the Instance %s.',
-              coalesce('The Tenant ' || (spec #>> '{tenantRef,namespace}') || '/' || (spec #>> '{tenantRef,name}'),
-                       'The first Tenant that asks for the PostgreSQLDatabase'),
-              current_database(), spec #>> '{instanceRef,name}') AS outcome
+SELECT format('The role is marked. The Tenant %s gets the data of the database %I, on the Instance %s.',
+              current_setting('takeover.recipient'), current_database(), spec #>> '{instanceRef,name}') AS outcome
   FROM jsonb_extract_path(current_setting('takeover.pgdb')::jsonb, 'spec') AS spec \gset
 COMMIT;
 

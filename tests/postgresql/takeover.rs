@@ -193,7 +193,10 @@ fn it_needs_a_conflict_refuses_groups_of_rds_and_names_the_tenant() {
         assert!(printed.contains(outcome), "{printed}");
         let mut unbound = call;
         unbound.pgdb["spec"]["tenantRef"].take();
-        assert!(unbound.run(&server).unwrap().contains("The first Tenant that asks"));
+        unbound.assert_refused(&server, &["one of any namespace could take the data"]);
+        unbound.pgdb["metadata"]["annotations"] =
+            json!({"database.ayatori.ddupan.top/reserved-for": "sales/web"});
+        assert!(unbound.run(&server).unwrap().contains(outcome));
     }
 }
 
