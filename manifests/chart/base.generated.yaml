@@ -207,6 +207,10 @@ crds/postgresqldatabases.yaml: |
         name: Password-Change
         priority: 1
         type: string
+      - jsonPath: .status.passwordTime
+        name: Password-Age
+        priority: 1
+        type: date
       name: v1alpha1
       schema:
         openAPIV3Schema:
@@ -736,6 +740,13 @@ crds/postgresqldatabases.yaml: |
                   format: int64
                   minimum: 0
                   type: integer
+                passwordTime:
+                  description: >-
+                    When Covenant set the current password, as of its last check of the database.
+                    Absent if that is unknown: the database is imported, Covenant has not logged in
+                    with the password yet, or the server refuses it.
+                  format: date-time
+                  type: string
                 pendingRequests:
                   description: >-
                     Requests for a new password that are not complete yet. Covenant completes them

@@ -73,6 +73,7 @@ impl Details {
             logins,
             reclaim_policy: Some(policy.as_str().to_owned()),
             policy_caveat,
+            password_time: status.password_time.as_ref().and_then(|time| time.parse().ok()),
             is_import: database.is_import(),
             ..Self::default()
         }
@@ -139,7 +140,7 @@ impl Details {
         self.secret = tenant.delivered_secret().map(str::to_owned);
         self.has_schedule = tenant.has_rotation_schedule();
         self.next_rotation_time = login.next_rotation_time.and_then(|time| time.parse().ok());
-        // The annotation of an import tells only when its password was stored.
+        // A team may read its Secret, but not its Database. The annotation of an import tells only when it was stored.
         if !self.is_import
             && let Some(name) = &self.secret
             && let Lookup::Found(secret) = server.secret(namespace_of(tenant.object), name)
@@ -184,9 +185,13 @@ impl Details {
         }
         lines.push(("Reclaim policy", policy));
 
-        lines.push(("Password age", known(&self.password_time.map(|time| age(time, now)))));
+        lines.push(("Password age", self.password_age(now)));
         lines.push(("Next rotation", self.next_rotation(now)));
         lines
+    }
+
+    pub(super) fn password_age(&self, now: Timestamp) -> String {
+        self.password_time.map_or_else(|| "unknown".to_owned(), |time| age(time, now))
     }
 
     fn next_rotation(&self, now: Timestamp) -> String {

@@ -76,7 +76,7 @@ pub(super) fn text(
         texts.push(brief);
     }
     if !databases.is_empty() {
-        texts.push(text::inventory(&databases));
+        texts.push(text::inventory(&databases, now));
     }
     texts.extend(others.iter().map(Block::text));
     if are_several {

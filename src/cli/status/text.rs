@@ -2,6 +2,8 @@
 
 use std::fmt::Write as _;
 
+use jiff::Timestamp;
+
 use super::advice::{Remedy, check_controller};
 use super::headline;
 use super::report::Report;
@@ -110,24 +112,26 @@ fn pending_changes(report: &Report) -> impl Iterator<Item = &String> {
 }
 
 /// Formats Databases as a table. Like kubectl's, its rows are never wrapped.
-pub(super) fn inventory(databases: &[&Report]) -> String {
+pub(super) fn inventory(databases: &[&Report], now: Timestamp) -> String {
     let mut rows = Vec::new();
     for report in databases {
         let Some(details) = &report.details else { continue };
+        let password_age = details.password_age(now);
         let cells = [
             details.database.as_deref(),
             details.instance.as_deref(),
             details.tenant.as_deref(),
             Some(headline::word(report)),
+            Some(password_age.as_str()),
             Some(report.name.as_str()),
         ];
         rows.push(cells.map(|cell| printable(cell.unwrap_or("-"))));
     }
 
     rows.sort();
-    rows.insert(0, ["DATABASE", "SERVER", "TENANT", "STATUS", "NAME"].map(str::to_owned));
+    rows.insert(0, ["DATABASE", "SERVER", "TENANT", "STATUS", "PASSWORD-AGE", "NAME"].map(str::to_owned));
 
-    let mut widths = [0; 5];
+    let mut widths = [0; 6];
     for row in &rows {
         for (width, cell) in widths.iter_mut().zip(row) {
             *width = cell.chars().count().max(*width);

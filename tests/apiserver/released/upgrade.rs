@@ -9,6 +9,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use covenant::api::names::ROTATED_AT_ANNOTATION;
 use covenant::controlplane::postgresql::PostgreSql;
 use harness::audit::audit;
 use harness::controller::Controller;
@@ -60,7 +61,10 @@ fn assert_loads_unchanged(release: &StoredRelease, main: &PostgreSql) {
         let is_verified = !is_bound || now["status"]["identity"] != stored["status"]["identity"];
         let is_checked = stored["kind"] != "SecretContract"
             || now["status"]["lastCheckedTime"] != stored["status"]["lastCheckedTime"];
+        let has_own_password = stored["kind"] == DATABASE && stored["spec"]["source"] == "Provision";
+        let is_dated = !(is_bound && has_own_password) || now["status"]["passwordTime"].is_string();
         is_verified
+            && is_dated
             && is_checked
             && ready(now) == ready(stored)
             && rotation(now)["reason"] == rotation(stored)["reason"]
@@ -76,6 +80,15 @@ fn assert_loads_unchanged(release: &StoredRelease, main: &PostgreSql) {
         {
             assert_eq!(now["status"][field], stored["status"][field], "{field} of {now:#}");
         }
+    }
+    let credentials = release.cluster().list("secrets", "covenant-credentials");
+    for (_, now) in objects.iter().filter(|(_, now)| now["status"]["passwordTime"].is_string()) {
+        let credential =
+            credentials.iter().find(|it| it["metadata"]["name"] == now["metadata"]["uid"]).unwrap();
+        assert_eq!(
+            now["status"]["passwordTime"],
+            credential["metadata"]["annotations"][ROTATED_AT_ANNOTATION]
+        );
     }
     // No password may change. A change would mean that the controller acted again on an old `rotate` or `revoke` annotation.
     assert_eq!(main.psql("postgres", verifiers).success(), passwords);

@@ -63,7 +63,7 @@ fn revocation_waits_for_the_server(world: &World, team: &User, admin: &User, sta
     assert!(all.contains("see the message of PostgreSQLInstance main"), "{all}");
     for kind in ["pgt", "pgdb"] {
         let wide = world.kubectl_in_namespace(&["get", kind, "-o", "wide"]);
-        assert!(wide.trim_end().ends_with(" RevocationPending"), "{wide}");
+        assert!(wide.contains(" RevocationPending"), "{wide}");
         assert!(!world.kubectl_in_namespace(&["get", kind]).contains("RevocationPending"));
     }
 

@@ -7,6 +7,7 @@ mod cautions;
 mod drop;
 mod drop_races;
 mod nightly;
+mod password_age;
 mod passwords;
 mod refused_reads;
 mod released;

@@ -53,14 +53,13 @@ fn status_describes_a_database_until_it_is_dropped() {
     );
 
     let server = format!("Server: main (localhost:{})", world.server.port);
-    assert_says(
-        &admin.output("status pgdb/shop"),
-        0,
-        &[&database, &server, login, "age: unknown", "Normal "],
-    );
+    let described = admin.output("status pgdb/shop");
+    assert_says(&described, 0, &[&database, &server, login, "Normal "]);
+    described.assert_stdout_lacks("age: unknown");
     let address = format!("  Address: localhost:{}\n  PostgreSQL version: 1", world.server.port);
     admin.run("status pgi/main", 0, &address);
-    admin.run("status -A", 0, &format!("\nshop      main    {namespace}/shop  Bound   {database}\n"));
+    let row = format!("\nshop      main    {namespace}/shop  Bound   ");
+    assert_says(&admin.output("status -A"), 0, &[&row, &format!("  {database}\n")]);
     admin.run(
         "revoke pgdb/shop --yes",
         2,

@@ -73,8 +73,8 @@ pub(crate) fn plan(
 }
 
 /// Returns the Database with its status prepared for `plan_by_state`. The `rotate` and `revoke` requests that the backend
-/// has completed (`duties.answered`) are marked as done. The note about blocked requests is removed; the caller adds it
-/// again if it still applies.
+/// has completed (`duties.answered`) are marked as done, and the password gets its time. The note about blocked requests is
+/// removed; the caller adds it again if it still applies.
 fn prepare_for_planning<'a>(database: &'a Database, duties: &Duties) -> Cow<'a, Database> {
     let mut prepared = Cow::Borrowed(database);
     if pending::is_reported(&database.status.conditions) {
@@ -82,6 +82,11 @@ fn prepare_for_planning<'a>(database: &'a Database, duties: &Duties) -> Cow<'a, 
     }
 
     let has_ready_message = database.message().is_some();
+    let password_time = duties.password_time.for_status(database.status.password_time.as_deref());
+    if has_ready_message && password_time != database.status.password_time {
+        prepared.to_mut().status.password_time = password_time;
+    }
+
     if has_ready_message && let Some(answered) = &duties.answered {
         let pending = database.pending_requests();
         if pending.rotate.is_some() && pending.rotate == answered.rotate {
