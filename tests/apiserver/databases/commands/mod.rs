@@ -6,6 +6,7 @@ mod bad_day;
 mod cautions;
 mod drop;
 mod drop_races;
+mod impersonation;
 mod nightly;
 mod password_age;
 mod passwords;
