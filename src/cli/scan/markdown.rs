@@ -3,8 +3,9 @@
 
 use std::fmt::Write as _;
 
+use super::audit::text::{UNREFERENCED_COLUMNS, heading, unreferenced_rows};
 use super::report::{ScanReport, position};
-use super::text::{COLUMNS, counts, references, rest, rows};
+use super::text::{columns, counts, references, rest, rows};
 use crate::cli::exit::printable;
 use crate::cli::report::{Entry, Finding};
 use crate::rules::text::{counted, cut};
@@ -22,18 +23,20 @@ pub(crate) fn render(report: &ScanReport, all: bool) -> String {
     let mut budget = BUDGET;
     let findings = report.by_severity();
     let (findings, findings_left) = fit(findings.into_iter().map(|(entry, it)| item(entry, it)), &mut budget);
-    let (rows, rows_left) = fit(rows(report, all).iter().map(row), &mut budget);
+    let (rows, rows_left) = fit(rows(report, all).iter().map(|cells| row(cells)), &mut budget);
+    let (others, others_left) = fit(unreferenced_rows(report).iter().map(|cells| row(cells)), &mut budget);
 
     let mut text = format!("### covenant scan\n\n{}\n", counts(&report.summary));
     text.extend(references(report.summary.references).map(|line| format!("\n{line}\n")));
-    if !rows.is_empty() {
-        let _ = write!(text, "\n| {} |\n|---|---|---|---|---|\n{rows}", COLUMNS.join(" | "));
-    }
+    text += &table(&columns(report), &rows);
     text.extend(rest(report, all).map(|rest| format!("\n{rest}\n")));
+    text.extend(heading(report).map(|heading| format!("\n{heading}\n")));
+    text += &table(&UNREFERENCED_COLUMNS, &others);
     text += &findings;
 
-    let left_out =
-        [(findings_left, "finding"), (rows_left, "table row")].into_iter().filter(|(count, _)| *count > 0);
+    let left_out = [(findings_left, "finding"), (rows_left + others_left, "table row")]
+        .into_iter()
+        .filter(|(count, _)| *count > 0);
     let left_out: Vec<_> = left_out.map(|(count, noun)| counted(count, noun)).collect();
     if !left_out.is_empty() {
         let left_out = left_out.join(" and ");
@@ -59,9 +62,18 @@ fn fit(pieces: impl ExactSizeIterator<Item = String>, budget: &mut usize) -> (St
     (text, left)
 }
 
-fn row([cells @ .., result]: &[String; 5]) -> String {
+fn table(columns: &[&str], rows: &str) -> String {
+    if rows.is_empty() {
+        return String::new();
+    }
+    format!("\n| {} |\n|{}\n{rows}", columns.join(" | "), "---|".repeat(columns.len()))
+}
+
+/// The last cell has only Covenant's own words.
+fn row(cells: &[String]) -> String {
+    let [cells @ .., result] = cells else { return String::new() };
     // Escape `|`, which ends a table cell even inside a code span.
-    let cells = cells.each_ref().map(|cell| code(cell).replace('|', "\\x7c"));
+    let cells: Vec<_> = cells.iter().map(|cell| code(cell).replace('|', "\\x7c")).collect();
     format!("| {} | {result} |\n", cells.join(" | "))
 }
 

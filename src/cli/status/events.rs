@@ -149,7 +149,7 @@ pub(super) fn last(event: &Value) -> Option<Timestamp> {
 }
 
 /// Formats the time since `then` in a single unit, such as `5m`.
-pub(super) fn age(then: Timestamp, now: Timestamp) -> String {
+pub(crate) fn age(then: Timestamp, now: Timestamp) -> String {
     let seconds = now.duration_since(then).as_secs().max(0);
     match seconds {
         ..120 => format!("{seconds}s"),

@@ -248,8 +248,12 @@ fn a_large_cluster_is_scanned_in_256_mib() {
     create(cluster, "default", &definitions);
     cluster.wait_for_definitions();
     let selector = |number: usize| json!({"name": format!("team-service-{number}-login"), "key": "token"});
-    let secrets = (0..50_000)
-        .map(|number| ("/api/v1", "secrets".to_owned(), secret(&format!("team-service-{number}-login"))));
+    let secrets = (0..50_000).map(|number| {
+        let mut secret = secret(&format!("team-service-{number}-login"));
+        secret["metadata"]["annotations"] =
+            json!({"secrets.codepop.tech/rotated-at": "2026-01-01T00:00:00Z"});
+        ("/api/v1", "secrets".to_owned(), secret)
+    });
     let workloads = (0..5_000).map(|number| {
         let variable = |at| json!({"name": format!("V{at}"), "valueFrom": {"secretKeyRef": selector(at)}});
         let container = json!({"name": "app", "image": "example.com/app", "env": [variable(number), variable(number + 5_000)]});
@@ -280,7 +284,7 @@ fn a_large_cluster_is_scanned_in_256_mib() {
     });
 
     let mut scan = Command::new(binary("covenant"));
-    scan.args(["scan", "--server", "-A", "-o", "json"]).env("KUBECONFIG", cluster.kubeconfig());
+    scan.args(["scan", "--server", "-A", "--all", "-o", "json"]).env("KUBECONFIG", cluster.kubeconfig());
     let mut child = scan.stdout(Stdio::piped()).spawn().unwrap();
     let (mut stdout, mut report) = (child.stdout.take().unwrap(), vec![0]);
     // Read the peak memory after the first byte of output. The scan has finished its work by then, and cannot exit because
@@ -291,8 +295,12 @@ fn a_large_cluster_is_scanned_in_256_mib() {
     let peak = peak.trim().trim_end_matches(" kB").parse::<u64>().unwrap() / 1024;
     stdout.read_to_end(&mut report).unwrap();
     child.wait().unwrap();
-    let summary = &serde_json::from_slice::<Value>(&report).unwrap()["summary"];
+    let report: Value = serde_json::from_slice(&report).unwrap();
+    let summary = &report["summary"];
     println!("peak memory: {peak} MiB");
     assert_eq!((&summary["references"]["evaluated"], &summary["errors"]), (&json!(30_000), &json!(1)));
+    let unreferenced = report["unreferenced"].as_array().unwrap().iter();
+    assert_eq!(unreferenced.filter(|secret| secret["rotatedAt"].is_string()).count(), 20_001);
+    assert_eq!(summary["withoutContract"], 30_000);
     assert!(peak <= 256, "{peak} MiB");
 }

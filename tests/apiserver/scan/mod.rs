@@ -1,5 +1,6 @@
 //! `covenant scan --server` on a real API server.
 
+mod audit;
 mod evidence;
 mod kinds;
 mod live;

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
+use crate::cli::scan::audit::report::Audited;
 use crate::cli::scan::indexer::Sources;
 use crate::cli::scan::report::{JsonObject, Outcome, Secret};
 use crate::rules::finding::Severity;
@@ -152,6 +153,8 @@ impl<'a> MergedSecrets<'a> {
             made_elsewhere: row.is_made_elsewhere,
             used_by: row.users.iter().map(|(user, _)| self.object(row, &user.object)).collect(),
             roots: Vec::new(),
+            contracts: Audited::NotAsked,
+            rotated_at: Audited::NotAsked,
         }
     }
 }

@@ -1,0 +1,141 @@
+//! The contracts and ages of Secrets, and the Secrets without a reference.
+
+use harness::audit::audit;
+use harness::program::covenant;
+use harness::user::User;
+use harness::{cluster, json_schema, namespace};
+use jiff::{SignedDuration, Timestamp};
+use serde_json::{Value, json};
+
+use super::kinds::{create, object};
+
+const ROTATED_AT: &str = "secrets.codepop.tech/rotated-at";
+
+fn days_ago(days: i64) -> String {
+    (Timestamp::now() - SignedDuration::from_hours(days * 24 + 1)).to_string()
+}
+
+fn secret(name: &str, metadata: &Value) -> Value {
+    object("v1", "Secret", name, json!({"metadata": metadata, "stringData": {"token": "CANARY"}}))
+}
+
+/// Creates a namespace with three Secrets in use and five others, and returns its name.
+fn shop(id: &str, rotated_at: &str) -> String {
+    let dated = |key: &str, time: &str| json!({"annotations": {key: time}});
+    let contract = |name: &str, spec: Value| {
+        object("secrets.codepop.tech/v1alpha1", "SecretContract", name, json!({"spec": spec}))
+    };
+    let sources = ["mail", "own", "plain"].map(|name| json!({"secretRef": {"name": name}}));
+    let template = json!({"metadata": {"labels": {"app": "web"}},
+        "spec": {"containers": [{"name": "app", "image": "example.com/app", "envFrom": sources}]}});
+    let spec = json!({"paused": true, "selector": {"matchLabels": {"app": "web"}}, "template": template});
+    let mut release = secret("sh.helm.release.v1.web.v1", &json!({"labels": {"owner": "helm"}}));
+    release["type"] = json!("helm.sh/release.v1");
+    let mut token = secret("web-token", &dated("kubernetes.io/service-account.name", "web"));
+    token["type"] = json!("kubernetes.io/service-account-token");
+    let rotation = json!({"maxAge": "9000h", "rotatedAtAnnotation": "example.com/changed"});
+
+    let objects = [
+        object("apps/v1", "Deployment", "web", json!({"spec": spec})),
+        object("v1", "ServiceAccount", "web", json!({})),
+        secret("mail", &dated(ROTATED_AT, rotated_at)),
+        secret("own", &dated("example.com/changed", &days_ago(7))),
+        secret("plain", &json!({})),
+        secret("spare", &dated(ROTATED_AT, &days_ago(300))),
+        secret("future", &dated(ROTATED_AT, &days_ago(-30))),
+        secret("garbled", &dated(ROTATED_AT, "CANARY")),
+        release,
+        token,
+        contract("mail", json!({"secretRef": {"name": "mail"}})),
+        contract("mail-jobs", json!({"secretRef": {"name": "mail"}})),
+        contract("own", json!({"secretRef": {"name": "own"}, "rotation": rotation})),
+    ];
+    let namespace = namespace(id);
+    create(cluster(), &namespace, &objects);
+    namespace
+}
+
+/// The lines of `text`, with one space between their words.
+fn squeezed(text: &str) -> String {
+    text.lines().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ") + "\n").collect()
+}
+
+#[test]
+fn all_shows_contracts_ages_and_secrets_without_a_reference() {
+    let rotated_at = days_ago(40);
+    let namespace = &shop("audit", &rotated_at);
+    let scan = |flags: &[&str]| {
+        let run =
+            covenant(cluster().kubeconfig(), &[&["scan", "--server", "-n", namespace], flags].concat(), "");
+        run.assert_code(0).assert_stdout_lacks("CANARY").assert_stdout_lacks("delet");
+        run
+    };
+
+    let text = squeezed(&scan(&["--all"]).out).replace(namespace, "shop");
+    let tables = "NAMESPACE SECRET MADE BY USED BY CONTRACT AGE RESULT
+shop mail - Deployment/web mail, mail-jobs 40d fine
+shop own - Deployment/web own 7d fine
+shop plain - Deployment/web none unknown fine
+
+No reference was found to 3 Secrets. That does not mean unused: an operator can read a Secret without one.
+NAMESPACE SECRET CONTRACT AGE
+shop future none unknown
+shop garbled none unknown
+shop spare none 300d
+
+";
+    assert!(text.starts_with(tables), "{text}");
+    assert!(text.contains("3 Secrets in use (1 without a contract);"), "{text}");
+
+    let markdown = scan(&["--all", "-o", "markdown"]);
+    markdown.assert_prints("| CONTRACT | AGE | RESULT |\n|---|---|---|---|---|---|---|\n");
+    markdown
+        .assert_prints("| `mail, mail-jobs` | `40d` | fine |")
+        .assert_prints("| `spare` | `none` | 300d |");
+
+    let report = scan(&["--all", "-o", "json"]).json();
+    let mail = &report["secrets"][0];
+    assert_eq!([&mail["contracts"], &mail["rotatedAt"]], [&json!(["mail", "mail-jobs"]), &json!(rotated_at)]);
+    let future = json!({"namespace": namespace, "name": "future", "contracts": [], "rotatedAt": null});
+    assert_eq!(report["unreferenced"][0], future);
+    assert_eq!(report["summary"]["withoutContract"], 1);
+    let faults = json_schema::faults(&scan(&["--print-schema"]).json(), &report);
+    assert!(faults.is_empty(), "{faults:?}");
+
+    scan(&["-o", "json"]).assert_stdout_lacks("unreferenced").assert_stdout_lacks("ontract");
+
+    // Only the Secrets in use are read, as without `--all`.
+    let reads =
+        audit(cluster()).into_iter().filter(|it| it.verb == "get" && it.user_agent.starts_with("covenant/"));
+    for read in reads.filter_map(|it| it.object_ref).filter(|it| it.resource == "secrets") {
+        assert!(["mail", "own", "plain"].contains(&read.name.as_str()), "{}", read.name);
+    }
+}
+
+#[test]
+fn what_may_not_be_listed_is_unknown() {
+    let namespace = &shop("blind", &days_ago(40));
+    let rule = |group: &str, resource: &str| json!({"apiGroups": [group], "resources": [resource], "verbs": ["list"]});
+    let scan = |user: &str, other: Value| {
+        let user = User::new(user).with_rules(namespace, &json!([rule("apps", "deployments"), other]));
+        let run = |format: &str| {
+            let line = ["scan", "--server", "--all", "-n", namespace, "--as", &user.name, "-o", format];
+            covenant(cluster().kubeconfig(), &line, "")
+        };
+        (squeezed(&run("text").out), run("json").json())
+    };
+
+    let (text, report) = scan("without-contracts", rule("", "secrets"));
+    for part in ["Deployment/web unknown 40d", "spare unknown 300d", "in use (contracts unknown);"] {
+        assert!(text.contains(part), "{part}: {text}");
+    }
+    assert!(!text.contains(" none "), "{text}");
+    assert_eq!(report["summary"].get("withoutContract"), Some(&Value::Null));
+    assert_eq!(report["secrets"][0].get("contracts"), Some(&Value::Null));
+
+    let (text, report) = scan("without-secrets", rule("secrets.codepop.tech", "secretcontracts"));
+    for part in ["mail, mail-jobs unknown", "the Secrets without a reference, are unknown"] {
+        assert!(text.contains(part), "{part}: {text}");
+    }
+    assert_eq!(report.get("unreferenced"), Some(&Value::Null));
+}
