@@ -13,5 +13,6 @@ mod passwords;
 mod refused_reads;
 mod released;
 mod status;
+mod team_leaves;
 mod unfinished_drop;
 mod user;
