@@ -132,3 +132,43 @@ fn allocated_bytes() -> usize {
     let kibibytes = line.and_then(|line| line.trim().trim_end_matches(" kB").parse::<usize>().ok());
     kibibytes.unwrap_or_default().saturating_mul(1024)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_run_that_ignores_its_exhausted_budget_still_fails() {
+        let result = within(Budget::new(10, usize::MAX, || 0), || {
+            assert_eq!(spend(10), Ok(()));
+            assert_eq!(spend(1), Err(OUT_OF_STEPS));
+            assert_eq!(make_room(0), Err(OUT_OF_STEPS));
+            Ok("nothing found")
+        });
+
+        assert_eq!(result, Err(Failure::unusable(OUT_OF_STEPS)));
+        assert!(!is_exhausted(), "the next run starts anew");
+    }
+
+    #[test]
+    fn only_the_memory_that_is_held_at_once_counts() {
+        let mut budget = Budget::new(usize::MAX, 100 << 20, || 90 << 20);
+        for _ in 0..100 {
+            assert_eq!(budget.charge(1 << 30, 10 << 20), Ok(()));
+        }
+        assert_eq!(budget.charge(0, 11 << 20), Err(OUT_OF_MEMORY));
+    }
+
+    #[test]
+    fn small_steps_lead_to_a_measurement() {
+        let mut budget = Budget::new(usize::MAX, 1, || 2);
+        assert_eq!((0..MEASURE_EVERY / STEP_BYTES).try_for_each(|_| budget.charge(1, 0)), Err(OUT_OF_MEMORY));
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn the_measurement_sees_an_allocation() {
+        let held = std::hint::black_box(Vec::<u8>::with_capacity(64 << 20));
+        assert!(allocated_bytes() >= held.capacity());
+    }
+}

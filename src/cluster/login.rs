@@ -237,3 +237,20 @@ async fn run(plugin: &ExecConfig) -> Result<Credential, String> {
         None => Err("was ended by a signal; log in again".to_owned()),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_token_file_and_the_output_of_a_plugin_have_a_limit() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        file.as_file().set_len(65 << 20).unwrap();
+        let plugin = serde_json::from_value(json!({"command": "cat", "args": [file.path()]})).unwrap();
+
+        for source in [Source::File(file.path().display().to_string()), Source::Plugin(plugin)] {
+            let error = source.read().await.err().unwrap();
+            assert!(error.contains("larger than 64 MiB"), "{error}");
+        }
+    }
+}
