@@ -14,17 +14,19 @@ use crate::scan::{ScanReason, steps, template};
 pub(super) const EMPTIED_BY_FLUX: &str = "covenant.internal/emptied-by-flux-";
 
 /// Keeps a contract from being Ready with a value that has lost a part. Flux may refuse to apply the Secret instead. What is
-/// wrong with the rest of the value stays an error.
-pub(super) fn withhold_ready(facts: &mut ContractFacts, judge: impl Fn(&ContractFacts) -> Report) {
-    let Lookup::Found(secret) = &facts.secret else { return };
+/// wrong with the rest of the value stays an error. Returns whether that has changed `facts`.
+pub(super) fn withhold_ready(facts: &mut ContractFacts, judge: impl Fn(&ContractFacts) -> Report) -> bool {
+    let Lookup::Found(secret) = &facts.secret else { return false };
     let fails = || {
         judge(facts).verdict(ContractCondition::Ready).is_some_and(|it| it.status == ConditionStatus::False)
     };
-    if secret.annotations.keys().any(|name| name.starts_with(EMPTIED_BY_FLUX)) && !fails() {
+    let is_withheld = secret.annotations.keys().any(|name| name.starts_with(EMPTIED_BY_FLUX)) && !fails();
+    if is_withheld {
         facts.produced_keys = Some(secret.data.keys().cloned().collect());
         facts.made_by = Some("Flux's postBuild".to_owned());
         facts.secret = Lookup::NotInInput;
     }
+    is_withheld
 }
 
 pub(super) fn warnings(

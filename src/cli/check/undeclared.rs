@@ -16,6 +16,9 @@ use crate::rules::facts::WorkloadFacts;
 use crate::rules::finding::Severity;
 use crate::scan::{ObjectRef, User, Way};
 
+/// The keys that each Secret will have, by its namespace and name. `None` if they are not known.
+type KeysBySecret<'a> = HashMap<&'a (String, String), Option<BTreeSet<String>>>;
+
 /// The Secrets that have a contract, and the workloads that those contracts list.
 #[derive(Default)]
 pub(crate) struct Contracted {
@@ -44,10 +47,20 @@ impl Contracted {
         if self.secrets.is_empty() {
             return Vec::new();
         }
-        facts.iter().filter_map(|(namespace, fact)| self.entry(facts, namespace, &fact.object)).collect()
+        let mut known = KeysBySecret::new();
+        facts
+            .iter()
+            .filter_map(|(namespace, fact)| self.entry(facts, namespace, &fact.object, &mut known))
+            .collect()
     }
 
-    fn entry(&self, facts: &InputFacts, namespace: &str, workload: &Object) -> Option<Entry> {
+    fn entry<'a>(
+        &'a self,
+        facts: &InputFacts,
+        namespace: &str,
+        workload: &Object,
+        known: &mut KeysBySecret<'a>,
+    ) -> Option<Entry> {
         let user = User::of_object(&workload.value, &ObjectRef::new(&workload.value, namespace, 0))?;
         let own = key(workload.kind(), namespace, workload.name()?);
         // Ignore `subPath` mounts: a Pod starts even if that key is missing.
@@ -57,13 +70,18 @@ impl Contracted {
 
         let mut findings = Vec::new();
         for (secret, key) in required {
-            let Some(origin) = self.secrets.get(&(namespace.to_owned(), secret.to_owned())) else { continue };
-            let is_missing = match origin {
+            let contracted = self.secrets.get_key_value(&(namespace.to_owned(), secret.to_owned()));
+            let Some((name, origin)) = contracted else { continue };
+            if self.declared.contains(&(own.clone(), secret.to_owned())) {
+                continue;
+            }
+
+            let keys = known.entry(name).or_insert_with(|| match origin {
                 // A key that its maker's manifest gains never arrives.
-                Origin::Frozen { keys, .. } => !keys.iter().any(|present| present == key),
-                _ => facts.keys_of_secret(namespace, secret).is_some_and(|keys| !keys.contains(key)),
-            };
-            if is_missing && !self.declared.contains(&(own.clone(), secret.to_owned())) {
+                Origin::Frozen { keys, .. } => Some(keys.iter().cloned().collect()),
+                _ => facts.keys_of_secret(namespace, secret),
+            });
+            if keys.as_ref().is_some_and(|keys| !keys.contains(key)) {
                 findings.push(warning(workload, secret, key, origin));
             }
         }

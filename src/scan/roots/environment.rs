@@ -65,7 +65,7 @@ pub(crate) struct Environment {
     /// The destinations of all folders that fit the [pattern](Route::pattern) of the route.
     pub(super) siblings: Rc<BTreeSet<Destination>>,
     /// For the local cluster, the file of the route. A plain folder may have one for each cluster, which someone applies there.
-    file: String,
+    pub(super) file: String,
     /// The entries that are alternatives to this one.
     alternatives: Rc<HashSet<usize>>,
     /// For the applications of this cluster, the destinations that get them. Those that differ from this one are other
@@ -111,6 +111,11 @@ impl Environment {
         };
         // The name of a cluster is the same in every entry.
         in_entry(self.entry).or_else(|| in_entry(self.destination.name().and(environments.first())?.entry))
+    }
+
+    /// The entries that are alternatives to this one.
+    pub(super) fn alternatives(&self) -> impl Iterator<Item = usize> {
+        self.alternatives.iter().copied().filter(|entry| *entry != self.entry)
     }
 
     /// Whether both have the same entry and the same destination.

@@ -108,12 +108,21 @@ impl Inventory {
 
     /// Returns one flag per root. The flag is true if another root defines any of the same objects.
     pub(crate) fn have_alternatives<'a>(roots: impl Iterator<Item = &'a Self> + Clone) -> Vec<bool> {
-        let mut holders: HashMap<u64, usize> = HashMap::new();
-        for object in roots.clone().flat_map(|root| &root.all) {
-            *holders.entry(*object).or_default() += 1;
-        }
-        roots.map(|root| root.all.iter().any(|object| holders.get(object) > Some(&1))).collect()
+        have_common_object(roots.map(|root| &root.all))
     }
+
+    /// Returns one flag per root. The flag is true if another root is its rival.
+    pub(super) fn have_rivals<'a>(roots: impl Iterator<Item = &'a Self> + Clone) -> Vec<bool> {
+        have_common_object(roots.map(|root| &root.distinctive))
+    }
+}
+
+fn have_common_object<'a>(roots: impl Iterator<Item = &'a HashSet<u64>> + Clone) -> Vec<bool> {
+    let mut holders: HashMap<u64, usize> = HashMap::new();
+    for object in roots.clone().flatten() {
+        *holders.entry(*object).or_default() += 1;
+    }
+    roots.map(|root| root.iter().any(|object| holders.get(object) > Some(&1))).collect()
 }
 
 /// Finds rivals without comparing every pair of roots.

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use super::cover::{self, Demand};
 use super::cross_root::Lenders;
 use super::supply::Supply;
-use super::{Arrival, Destination, Environment, Root};
+use super::{Arrival, Candidate, Candidates, Destination, Environment, Presence, Root};
 use crate::rules::text::first_of;
 use crate::scan::SecretName;
 use crate::scan::collect::links::{Borrowed, Cause, Doubt};
@@ -219,16 +219,9 @@ impl<'a> Cluster<'a> {
         environment: &'a Environment,
         of_user: &'a [Lender<'a>],
     ) -> Self {
-        // A lender that is surely here keeps out its rivals that only may be.
-        let arrival = |lender: &Lender<'_>| environment.arrival(&lender.root.environments);
-        let sure: Vec<_> = of_user.iter().filter(|it| arrival(it) == Arrival::Surely).collect();
-        let may_be_here = |lender: &&Lender<'_>| match arrival(lender) {
-            Arrival::No => false,
-            Arrival::Surely => true,
-            _ => !sure.iter().any(|it| it.root.inventory.is_rival_of(&lender.root.inventory)),
-        };
-
-        let lenders: Vec<_> = of_user.iter().filter(may_be_here).collect();
+        let candidates = Candidates::new(of_user.iter().map(|it| Candidate::of(it.root)));
+        let present = candidates.roots_in(environment, Presence::Possibly);
+        let lenders: Vec<_> = present.iter().filter_map(|index| of_user.get(*index)).collect();
         let lacks_creator = of_user.iter().any(Lender::creates) && !lenders.iter().any(|it| it.creates());
         Self { all, demand, environment, lenders, lacks_creator }
     }

@@ -197,3 +197,93 @@ fn the_secret_of_another_contract_is_not_suggested() {
     repository.file("prod/contract.yaml", GOOD);
     repository.run(&["check", "."]).assert_stdout_lacks(hint);
 }
+
+/// Gives each of `applications` an overlay for `dev` and one for `prod`. All go to the namespace `shop`, as does the folder
+/// `shared`.
+fn neighbours(name: &str, applications: &[(&str, &str)], shared: &str) -> Repository {
+    let repository = Repository::new(name);
+    repository.file("shared/all.yaml", shared);
+    for cluster in ["dev", "prod"] {
+        let deployer = |path: &str| {
+            let title = format!("{}-{cluster}", path.replace('/', "-"));
+            application(path, "shop", &format!("name: {cluster}")).replace(&format!("{path}-shop"), &title)
+        };
+        let mut deployers = deployer("shared");
+        for (folder, objects) in applications {
+            repository.file(&format!("{folder}/base/all.yaml"), objects);
+            repository.file(&format!("{folder}/base/kustomization.yaml"), "resources: [all.yaml]\n");
+            let overlay = "namespace: shop\nresources: [../base]\n";
+            repository.file(&format!("{folder}/{cluster}/kustomization.yaml"), overlay);
+            deployers += &deployer(&format!("{folder}/{cluster}"));
+        }
+        repository.file(&format!("argocd/{cluster}.yaml"), &deployers);
+    }
+    repository
+}
+
+fn secret_named(name: &str) -> String {
+    format!(
+        "apiVersion: v1\nkind: Secret\nmetadata: {{name: {name}}}\nstringData: {{token: correct-horse}}\n"
+    )
+}
+
+fn contract_for(secret: &str) -> String {
+    format!(
+        "apiVersion: secrets.codepop.tech/v1alpha1\nkind: SecretContract\nmetadata: {{name: web}}\n\
+         spec: {{secretRef: {{name: {secret}}}, requiredKeys: [{{name: password}}]}}\n"
+    )
+}
+
+#[test]
+fn a_shared_contract_names_only_the_overlays_that_decide_its_result() {
+    let applications = [("orders", &*secret_named("orders")), ("search", &*secret_named("search"))];
+    let repository = neighbours("clusters-deciding-overlays", &applications, &contract_for("orders"));
+
+    let report = repository.run(&["check", ".", "-o", "json"]).json();
+    assert_eq!(report["results"].as_array().unwrap().len(), 1, "{report}");
+    assert_eq!(report["results"][0]["missingKeys"], serde_json::json!(["password"]));
+    assert_eq!(report["results"][0]["roots"], serde_json::json!(["./orders/dev", "./orders/prod"]));
+}
+
+#[test]
+fn a_mistyped_name_gets_its_suggestion_from_a_neighbour() {
+    let applications = [("orders", &*contract_for("payemnts")), ("payments", &*secret_named("payments"))];
+    let repository = neighbours("clusters-suggestion", &applications, ROLE);
+
+    assert!(repository.run(&["check", "."]).out.contains("did you mean \"payments\""));
+}
+
+#[test]
+fn tenants_of_neighbours_conflict_over_a_secret_whose_name_comes_from_a_database() {
+    let object = |kind: &str, name: &str, spec: &str| {
+        format!(
+            "apiVersion: database.ayatori.ddupan.top/v1alpha1\nkind: {kind}\nmetadata: {{name: {name}}}\nspec: {{{spec}}}\n"
+        )
+    };
+    let spec = "instanceRef: {name: main-eu}, database: old, loginRole: old, source: Provision";
+    let first = object("PostgreSQLTenant", "orders", "databaseRef: {name: old}");
+    let second = object(
+        "PostgreSQLTenant",
+        "eu-orders",
+        "provision: {instanceRef: {name: main}, database: eu, loginRole: eu}",
+    );
+    let database = object("PostgreSQLDatabase", "old", spec);
+    let repository = neighbours("clusters-delivery", &[("a", &first), ("b", &second)], &database);
+
+    let conflicts = ["a/base/all.yaml shop FieldValueDuplicate", "b/base/all.yaml shop FieldValueDuplicate"];
+    assert_eq!(check(&repository)[..2], conflicts);
+}
+
+#[test]
+fn contracts_for_one_secret_do_not_affect_each_other() {
+    let repository = Repository::new("clusters-one-secret");
+    let contract =
+        |name: &str, key: &str| contract_for("orders").replace("web", name).replace("password", key);
+    repository.file("a.yaml", &contract("a", "token")).file("b.yaml", &contract("b", "password"));
+    repository.file("c.yaml", &contract("c", "token")).file("secret.yaml", &secret_named("orders"));
+
+    assert_eq!(
+        check(&repository),
+        ["a.yaml default True", "b.yaml default False KeysInvalid", "c.yaml default True"]
+    );
+}

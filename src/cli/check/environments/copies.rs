@@ -1,11 +1,16 @@
 //! Handles a Tenant that the input has more than once.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashSet};
 
-use super::clusters::{Clusters, share_branch};
-use super::definitions::{identity, is_tenant, tenants};
+use super::Environments;
+use super::alternatives::Division;
+use super::clusters::share_branch;
+use super::definitions::{is_tenant, tenants};
+use super::links::Scope;
+use super::manifests::Contents;
 use super::pool::{Lender, Lent};
-use super::{Environments, RootKey};
+use super::previous::RootKey;
+use crate::api::Kind;
 use crate::cli::check::facts::Key;
 use crate::cli::check::inventory::Inventory;
 use crate::cli::check::report::{CheckReason, Finding};
@@ -38,47 +43,57 @@ impl Environments {
         if inventory.entries.is_empty() {
             return None;
         }
-        self.add_previous(&mut inventory, &RootKey::default());
+        self.previous.add_to(&mut inventory, &RootKey::default());
         Some(inventory)
     }
 
-    /// Whether `object` is a Tenant of `lender`, whose folder is also deployed from the branch of `root`. The work tree is only
-    /// one of the two branches.
-    pub(super) fn is_of_other_branch(&self, object: &Object, lender: usize, root: &Root) -> bool {
+    /// Whether `lent` is a Tenant of an alternative whose folder is also deployed from the branch of `root`. The work tree is
+    /// only one of the two branches.
+    pub(super) fn is_of_other_branch(&self, lent: &Lent, root: &Root) -> bool {
+        let Lender::Alternative(lender) = lent.lender else { return false };
         let Some((_, lender)) = self.roots.get(lender) else { return false };
-        is_tenant(object)
+        lent.manifest.kind == Some(Kind::PostgreSQLTenant)
             && !share_branch(lender, root)
             && self.roots.iter().any(|(_, it)| it.folder == lender.folder && share_branch(it, root))
     }
 
-    /// Returns a warning for each Tenant of `root` that an earlier root defines differently in the same cluster. `own` are
-    /// the objects of `root`.
+    /// Returns a warning for each Tenant of `root` that an earlier root defines differently in the same cluster. `own` is what
+    /// `root` has.
     pub(super) fn other_definitions(
-        &self,
         root: usize,
-        own: &[Object],
-        relevant: &[&Lent],
-        clusters: &Clusters,
+        own: &Contents,
+        Division { clusters, candidates, pool, .. }: &Division<'_>,
     ) -> Vec<(Key, Finding)> {
-        let tenants = own.iter().filter(|object| is_tenant(object));
-        let specs: HashMap<_, _> =
-            tenants.map(|it| (identity(it, &self.namespace), it.value.get("spec"))).collect();
+        let mut seen = HashSet::new();
+        let tenants = own.manifests.iter().rev().filter(|it| it.kind == Some(Kind::PostgreSQLTenant));
 
         let mut warnings = Vec::new();
-        for Lent { lender, object, .. } in relevant.iter().filter(|it| is_tenant(&it.object)) {
-            let key = identity(object, &self.namespace);
-            if let Lender::Alternative(other) = *lender
-                && other < root
-                && specs.get(&key).is_some_and(|spec| *spec != object.value.get("spec"))
-                && clusters.are_together(root, other)
-            {
-                let Place { file, line, .. } = &object.place;
-                let problem = format!("is deployed to one cluster twice, with another spec at {file}:{line}");
-                let remedy = "each overwrites the other; remove one definition, or correct its destination";
-                let reason = CheckReason::DuplicateObject.as_str();
-                warnings.push((key, Finding::new(Severity::Warning, reason, &problem, remedy)));
+        for tenant in tenants.filter(|it| seen.insert(&it.identity)) {
+            let (kind, name, namespace) = &tenant.identity;
+            let scope = Scope::Object(kind, namespace, name).id();
+            let mut positions = BTreeSet::new();
+            for cluster in clusters.placements.get(root).into_iter().flat_map(|it| &it.clusters) {
+                positions.extend(pool.offering(scope, Some(&candidates.arriving_in(cluster))));
+            }
+
+            for Lent { lender, manifest, .. } in positions.into_iter().filter_map(|it| pool.get(it)) {
+                let is_before = |other| other < root && clusters.are_together(root, other);
+                let is_earlier = matches!(*lender, Lender::Alternative(other) if is_before(other));
+                if !is_earlier || manifest.kind != tenant.kind || manifest.definition == tenant.definition {
+                    continue;
+                }
+                let other = manifest.object();
+                if other.value.get("spec") != tenant.object().value.get("spec") {
+                    warnings.push((tenant.identity.clone(), deployed_twice(&other.place)));
+                }
             }
         }
         warnings
     }
+}
+
+fn deployed_twice(Place { file, line, .. }: &Place) -> Finding {
+    let problem = format!("is deployed to one cluster twice, with another spec at {file}:{line}");
+    let remedy = "each overwrites the other; remove one definition, or correct its destination";
+    Finding::new(Severity::Warning, CheckReason::DuplicateObject.as_str(), &problem, remedy)
 }

@@ -55,22 +55,56 @@ fn a_shared_root_is_named_only_if_the_input_has_more() {
     assert!(contract.unwrap().roots[0].ends_with("shared"));
 }
 
+/// The number of Covenant objects and facts in each evaluation of `files`.
+fn sizes(name: &str, files: &[(String, String)]) -> Vec<usize> {
+    let files: Vec<_> = files.iter().map(|(path, content)| (path.as_str(), content.as_str())).collect();
+    let sizes = RefCell::new(Vec::new());
+    let report = read(name, &files).evaluate(None, |inventory, _| {
+        sizes.borrow_mut().push(inventory.objects.len() + inventory.facts.iter().count());
+        Ok(list(inventory))
+    });
+    assert!(report.is_ok());
+    sizes.into_inner()
+}
+
+#[test]
+fn an_application_is_evaluated_without_its_neighbours_and_once_for_all_its_overlays() {
+    let mut files = Vec::new();
+    for app in ["orders", "billing", "search"] {
+        let objects = format!("{CONTRACT_AND_SERVICE}---\n{SECRET}").replace("web", app);
+        files.push((format!("{app}/base/kustomization.yaml"), KUSTOMIZATION.to_owned()));
+        files.push((format!("{app}/base/all.yaml"), objects));
+        for cluster in ["dev", "test", "prod"] {
+            let deployer = format!(
+                "apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {{name: {app}-{cluster}}}\nspec:\n  \
+                 source: {{repoURL: https://git.example.com/shop, path: {app}/{cluster}}}\n  destination: {{name: {cluster}}}\n"
+            );
+            files.push((format!("{app}/{cluster}/kustomization.yaml"), "resources: [../base]\n".to_owned()));
+            files.push((format!("argocd/{app}-{cluster}.yaml"), deployer));
+        }
+    }
+
+    // The shared contract lacks its Secret, which may be a typo for an application's. So it joins each of those.
+    assert_eq!(sizes("neighbours", &files), [1, 3, 3, 3]);
+}
+
 #[test]
 fn each_alternative_gets_the_shared_objects_without_counting_them_again() {
-    let sample = SECRET.replace("web", "sample");
+    let sample = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: sample}\nspec: {template: {spec: {containers: \
+        [{name: app, env: [{name: A, valueFrom: {secretKeyRef: {name: web, key: a}}}]}]}}}\n";
     let files = [
         ("dev/kustomization.yaml", KUSTOMIZATION),
         ("dev/all.yaml", SECRET),
         ("prod/kustomization.yaml", KUSTOMIZATION),
         ("prod/all.yaml", SECRET),
         ("chart/Chart.yaml", "apiVersion: v2\nname: chart\n"),
-        ("chart/templates/sample.yaml", sample.as_str()),
+        ("chart/templates/sample.yaml", sample),
     ];
 
     let seen = RefCell::new(Vec::new());
     let report = read("alternatives", &files).evaluate(None, |inventory, _| {
         assert_eq!(inventory.objects.len(), 1);
-        assert!(inventory.facts.get("Secret", "shop", "sample").unwrap().is_sample);
+        assert!(inventory.facts.get("Deployment", "shop", "sample").unwrap().is_sample);
         let has_secret = inventory.facts.get("Secret", "shop", "web").is_some();
         seen.borrow_mut().push((has_secret, inventory.skipped > 0));
         Ok(list(inventory))

@@ -8,8 +8,22 @@ use super::{Keys, NAMES_IN_MESSAGE, Violation};
 use crate::api::conditions::ViolationRule;
 use crate::api::secret_contract::EffectiveContract;
 use crate::api::secret_contract::effective::{EffectiveKey, Format};
-use crate::rules::facts::SecretFacts;
+use crate::rules::facts::{SecretBytes, SecretFacts};
 use crate::rules::plausibility::{self, Implausible, frame, tls, without_line_break, wrapping};
+
+/// The Secret's values that the contract covers, and that of the key `also`. A contract without keys covers all. Thousands of
+/// contracts may share one Secret, so this does not walk the other keys.
+fn covered<'s>(
+    contract: &EffectiveContract<'_>,
+    secret: &'s SecretFacts,
+    also: Option<&str>,
+) -> BTreeMap<&'s String, &'s SecretBytes> {
+    if contract.keys.is_empty() {
+        return secret.data.iter().collect();
+    }
+    let names = contract.keys.iter().filter_map(|key| key.name).chain(also);
+    names.filter_map(|name| secret.data.get_key_value(name)).collect()
+}
 
 impl Keys<'_> {
     /// Looks for values that are probably mistakes, such as placeholders. `policy.requirePlausibleValues` decides which of
@@ -30,7 +44,7 @@ impl Keys<'_> {
             found.insert("tls.key", Implausible::Mismatched);
         }
 
-        for (name, value) in secret.data.iter().filter(|(name, _)| is_covered(name)) {
+        for (name, value) in covered(contract, secret, None) {
             let rule = rule_for(name);
             if is_pair && let Some(defect) = frame::defect(secret, name) {
                 found.insert(name, defect);
@@ -81,7 +95,7 @@ impl Keys<'_> {
         secret: &'s SecretFacts,
     ) -> BTreeMap<&'s str, Implausible> {
         let mut expired = BTreeMap::new();
-        for (name, value) in &secret.data {
+        for (name, value) in covered(contract, secret, Some("ca.crt")) {
             let is_inspected = match contract.keys.iter().find(|key| key.name == Some(name)) {
                 Some(rule) => rule.min_validity.is_none(),
                 None => contract.keys.is_empty() || (name == "ca.crt" && secret.type_ == "kubernetes.io/tls"),

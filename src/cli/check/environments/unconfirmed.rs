@@ -5,9 +5,9 @@ use std::rc::Rc;
 
 use super::stakes::Stakes;
 use crate::api::Message;
-use crate::cli::check::doubt::Doubt;
 use crate::cli::check::facts::{InputFacts, Key};
 use crate::cli::check::inventory::Inventory;
+use crate::cli::check::unconfirmed::UnconfirmedSecret;
 use crate::cli::repository::Root;
 use crate::rules::Installation;
 use crate::rules::text::first_of;
@@ -18,11 +18,11 @@ use crate::scan::roots::{self, Arrival, Cause, Demand, Environment, Rivals};
 /// The maximum number of roots that a message names.
 const MAX_NAMED: usize = 3;
 
-/// The doubts about the contracts of each root, by its index.
+/// The contracts of each root that are not known to get their Secrets, by the root's index.
 #[derive(Default)]
-pub(super) struct Doubts(HashMap<usize, Vec<(Key, Rc<Doubt>)>>);
+pub(super) struct UnconfirmedSecrets(HashMap<usize, HashMap<Key, Rc<UnconfirmedSecret>>>);
 
-impl Doubts {
+impl UnconfirmedSecrets {
     /// `outlines` and `stakes` start with those of `placed`. `namespace` is the default namespace.
     pub(super) fn find(
         outlines: &[roots::Root],
@@ -53,19 +53,23 @@ impl Doubts {
 
         let rivals = Rivals::new(outlines.iter().map(|it| &it.inventory));
         let mut finder = Finder { outlines, placed, namespace, facts: HashMap::new() };
-        let mut doubts = Self::default();
+        let mut all = Self::default();
         for (index, user, contract, secret, makers) in borrowing {
             let others = borrowers.get(secret).map(Vec::as_slice).unwrap_or_default();
             let demand = Demand { user, index, others, roots: outlines, rivals: &rivals };
-            let doubt = finder.doubt(&demand, secret, makers);
-            doubts.0.entry(index).or_default().push((contract.clone(), Rc::new(doubt)));
+            let unconfirmed = finder.find(&demand, secret, makers);
+            all.0.entry(index).or_default().insert(contract.clone(), Rc::new(unconfirmed));
         }
-        doubts
+        all
     }
 
-    /// Tells `inventory` the doubts about the contracts of `root`.
+    pub(super) fn get(&self, root: usize, contract: &Key) -> Option<&Rc<UnconfirmedSecret>> {
+        self.0.get(&root)?.get(contract)
+    }
+
+    /// Tells `inventory` about all such contracts of `root`.
     pub(super) fn add_to(&self, inventory: &mut Inventory, root: usize) {
-        inventory.doubts.extend(self.0.get(&root).into_iter().flatten().cloned());
+        inventory.unconfirmed.extend(self.0.get(&root).cloned().unwrap_or_default());
     }
 }
 
@@ -85,7 +89,7 @@ struct Finder<'a> {
 
 impl Finder<'_> {
     /// `creators` are the indices of the roots that create `secret`.
-    fn doubt(&mut self, demand: &Demand<'_>, secret: &SecretName, creators: &[usize]) -> Doubt {
+    fn find(&mut self, demand: &Demand<'_>, secret: &SecretName, creators: &[usize]) -> UnconfirmedSecret {
         let user = demand.user;
         let outlines = self.outlines;
         let creators = creators.iter().filter_map(|index| Some((*index, outlines.get(*index)?)));
@@ -111,7 +115,7 @@ impl Finder<'_> {
                 _ => None,
             };
             let message = made_elsewhere(user, secret, &first.name, &cause);
-            return Doubt { message, guessed, only_explains_absence: false };
+            return UnconfirmedSecret { message, guessed, only_explains_absence: false };
         }
 
         if let Some((_, example)) =
@@ -126,14 +130,14 @@ impl Finder<'_> {
                 remedy: "if it is the real Secret, deploy it with the contract, or look it up with --server"
                     .into(),
             };
-            return Doubt { message, guessed: None, only_explains_absence: false };
+            return UnconfirmedSecret { message, guessed: None, only_explains_absence: false };
         }
 
         // A cluster may still get none of the makers, although they are in the input.
         let makers: Vec<_> = creators.iter().chain(&examples).collect();
         let names = first_of(makers.iter().map(|(_, it)| it.name.clone()), MAX_NAMED);
         let message = made_elsewhere(user, secret, &names, &Cause::OtherCluster);
-        Doubt { message, guessed: None, only_explains_absence: true }
+        UnconfirmedSecret { message, guessed: None, only_explains_absence: true }
     }
 
     /// Names a root that `cluster` may get in place of `makers`, and that lacks the Secret. `indices` are those of `makers`.
@@ -144,6 +148,11 @@ impl Finder<'_> {
         makers: &[&roots::Root],
         indices: &[usize],
     ) -> Option<Cause> {
+        // Nothing replaces a maker that surely arrives. That spares listing its rivals, of which each cluster has one.
+        if makers.iter().any(|maker| cluster.arrival(&maker.environments) == Arrival::Surely) {
+            return None;
+        }
+
         let rival_of = |maker: &&roots::Root| {
             let rivals = demand.rivals.of(&maker.inventory).into_iter();
             let rivals = rivals.filter(|index| indices.binary_search(index).is_err());

@@ -1,5 +1,6 @@
 //! What it means for a contract that its Secret may not be in its cluster.
 
+use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
 use jiff::Timestamp;
@@ -14,15 +15,21 @@ use crate::rules::finding::Severity;
 use crate::rules::secret_contract::state::{Report, Settings};
 
 /// Why a contract is not known to get its Secret.
-pub(crate) struct Doubt {
+pub(crate) struct UnconfirmedSecret {
     pub(crate) message: Message,
     /// The makers that are in the contract's cluster if a name and a server are the same.
     pub(crate) guessed: Option<Rc<InputFacts>>,
-    /// Whether the doubt holds only where the contract is evaluated without any maker of its Secret.
+    /// Whether this holds only where the contract is evaluated without any maker of its Secret.
     pub(crate) only_explains_absence: bool,
 }
 
-impl Doubt {
+impl Hash for UnconfirmedSecret {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (&self.message, self.guessed.as_ref().map(Rc::as_ptr), self.only_explains_absence).hash(state);
+    }
+}
+
+impl UnconfirmedSecret {
     /// Keeps the contract from being Ready. What is wrong with a Secret that may be there stays an error.
     pub(super) fn apply(&self, contract: &EffectiveContract<'_>, facts: &mut ContractFacts, now: Timestamp) {
         let report = Report::judge(contract, facts, &Settings::default(), now);
@@ -42,7 +49,7 @@ impl Doubt {
         namespace: &str,
         now: Timestamp,
     ) -> Option<Finding> {
-        let facts = self.guessed.as_ref()?.of_contract(contract, namespace);
+        let facts = self.guessed.as_ref()?.of_contract(contract, namespace, None);
         let report = Report::judge(contract, &facts, &Settings::default(), now);
         let keys =
             report.verdict(ContractCondition::KeysValid).filter(|it| it.status == ConditionStatus::False)?;
