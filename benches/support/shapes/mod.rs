@@ -1,6 +1,7 @@
 //! The table of shapes. Each module has its rows, followed by their generators.
 
 mod check;
+mod environments;
 mod fleet;
 mod manifests;
 mod scan;
@@ -32,7 +33,7 @@ impl Shape {
 }
 
 pub fn all() -> impl Iterator<Item = &'static Shape> {
-    [scan::SHAPES, check::SHAPES, fleet::SHAPES, status::SHAPES].into_iter().flatten()
+    [scan::SHAPES, check::SHAPES, environments::SHAPES, fleet::SHAPES, status::SHAPES].into_iter().flatten()
 }
 
 /// What `scan` prints if it has compared this many references, and there are no others.
