@@ -183,6 +183,8 @@ mod tests {
             (&[r" password = 'a \' b'  host = other "], true),
             (&["--dbname=host=other"], true),
             (&["-ddbname=other"], true),
+            (&["-dhost=other dbname=shop"], true),
+            (&["-dsn=host=other dbname=shop"], true),
             (&["-v", "host=other user=me"], true),
             (&["host=DB dbname='shop' sslmode=require"], false),
             (&["password='host=other' dbname=shop"], false),
