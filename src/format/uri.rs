@@ -77,13 +77,13 @@ fn has_host_list(scheme: &str, rest: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use proptest::prelude::*;
 
     #[test]
     fn escaping_never_outgrows_its_first_buffer() {
         let escaped = escape("ü/ü");
         assert_eq!((escaped.as_str(), escaped.capacity()), ("%C3%BC%2F%C3%BC", 15));
     }
-    use proptest::prelude::*;
 
     #[test]
     fn reserved_and_non_ascii_characters_are_escaped() {
