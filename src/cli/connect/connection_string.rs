@@ -6,13 +6,15 @@ use std::collections::BTreeMap;
 pub(super) type Settings<'a> = BTreeMap<&'a str, String>;
 
 /// The connection string that an argument is, or has as a flag's value. `before` is the preceding argument.
-pub(super) fn settings_in<'a>(word: &'a str, before: &str) -> Option<Settings<'a>> {
+pub(super) fn settings_in<'a>(word: &'a str, before: &str, program: &str) -> Option<Settings<'a>> {
     let (flag, value) = if word.starts_with('-') { word.split_once('=')? } else { (before, word) };
     // Try `-dVALUE` last. It would read `-dsn=host=other` as the setting `sn`, and miss the host.
     let settings = settings(value).or_else(|| settings(word.strip_prefix("-d")?))?;
 
-    // A variable of `psql` looks like a connection string with one setting.
-    let is_variable = settings.len() == 1 && matches!(flag, "-v" | "--set" | "--variable");
+    // A variable of `psql` or of a task runner looks like a connection string with one setting.
+    let is_task_runner = matches!(program.rsplit('/').next(), Some("make" | "just" | "task"));
+    let is_variable =
+        settings.len() == 1 && (is_task_runner || matches!(flag, "-v" | "--set" | "--variable"));
     (!is_variable).then_some(settings)
 }
 

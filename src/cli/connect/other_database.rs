@@ -23,11 +23,12 @@ impl Target<'_> {
             |url| self.is_meant_by(url) == Some(true) || settings(url).is_some_and(|it| self.fits(&it));
         let own_url = own_url.filter(|url| names_something(url) && !is_tenants(url));
         let words: Vec<_> = words.iter().map(|word| word.to_string_lossy()).collect();
+        let program = words.first()?;
         let before = std::iter::once("").chain(words.iter().map(AsRef::as_ref));
         words.iter().zip(before).position(|(word, before)| {
             own_url.is_some_and(|url| word.contains(url))
                 || values(word).any(|value| self.is_meant_by(value) == Some(false))
-                || settings_in(word, before).is_some_and(|settings| !self.fits(&settings))
+                || settings_in(word, before, program).is_some_and(|settings| !self.fits(&settings))
         })
     }
 
@@ -190,6 +191,8 @@ mod tests {
             (&["password='host=other' dbname=shop"], false),
             (&["-v", "dbname=other"], false),
             (&["--set=host=other"], false),
+            (&["make", "migrate", "service=api"], false),
+            (&["make", "migrate", "host=other dbname=shop"], true),
             (&["--host=0.0.0.0"], false),
             (&["port=3000"], false),
             (&["UPDATE sites SET host='other'"], false),
