@@ -253,10 +253,10 @@ ready_reasons! {
         /// False: the Tenant is bound, but its database cannot be created or verified until its Instance is Ready. The message
         /// has the Instance's reason.
         InstanceNotReady: Progressing => "give the message to the platform team, who must repair the Instance or its server",
-        /// Unknown: the Tenant was Ready, but its server has given no answer for five minutes. The Secret is kept, and
-        /// Covenant tests its credentials when the server is back.
+        /// Unknown: the Tenant was Ready, but its database has given no answer for five minutes. The Secret is kept, and
+        /// Covenant tests its credentials when it answers again.
         ServerNotAnswering: Progressing
-            => "give the message of the condition ServerReachable to the platform team, who must repair the server",
+            => "give the message of the condition ServerReachable to the platform team, who must repair the server or the database",
         /// False: the Instance that the tenant asks for is being deleted.
         InstanceDeleting: Degraded => "choose another Instance, or ask the platform team",
         /// False: the Tenant cannot get the database that it requests. There are three possible causes. The requested

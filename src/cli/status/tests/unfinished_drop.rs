@@ -27,7 +27,7 @@ fn an_unfinished_drop_names_both_ways_on_and_claims_only_what_the_controller_rep
     for (message, is_closed) in [(DROP_UNFINISHED, true), ("It is free to be bound.", false)] {
         let text = listed(&marked(message));
         for part in [
-            "DropUnfinished orders",
+            "DropUnfinished unknown orders",
             "is Ready, but its drop is unfinished",
             "to any Tenant: covenant reopen pgdb/orders",
             "If the data is to go, finish the drop: covenant drop pgdb/orders",

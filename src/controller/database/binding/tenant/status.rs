@@ -111,8 +111,8 @@ fn is_server_silent(planner: &Planner<'_>) -> bool {
 fn silent_server() -> Ready<TenantReason> {
     Ready::unknown(
         TenantReason::ServerNotAnswering,
-        "The PostgreSQL server has given no answer for five minutes, so the credentials in the Secret may not work. Give the \
-         message of the condition ServerReachable to the platform team. Covenant tests them when the server is back.",
+        "The database has given no answer for five minutes, so the credentials in the Secret may not work. Give the \
+         message of the condition ServerReachable to the platform team. Covenant tests them when it answers again.",
     )
 }
 
