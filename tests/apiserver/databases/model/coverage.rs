@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::held_login::held_ending;
+use super::reopening::has_friend;
 use super::state::{Stage, State};
 use super::steps::{Access, Action, Annotation, ExtraFault, Name, Outage, Sharing, Step};
 use super::{STEPS, draw, seeds, step_count};
@@ -121,6 +122,9 @@ fn kinds(seeds: impl IntoIterator<Item = u64>, count: usize) -> BTreeSet<String>
             kinds.extend(kind_of_ending(step, &before));
             kinds
                 .extend(held_ending(number, step, &before).map(|kind| format!("a login held across {kind}")));
+            if matches!(step, Step::On(name, Action::Reopen) if has_friend(number, name, &before)) {
+                kinds.insert("Reopen with a friend".to_owned());
+            }
             state.settle();
         }
     }

@@ -10,6 +10,7 @@ use tokio_postgres::Client;
 
 use super::record::{Objects, Task};
 use super::run::Run;
+use super::state::State;
 use super::steps::Name;
 use super::waiting::{IDLE, require};
 
@@ -21,6 +22,12 @@ pub struct Friend {
     session: Client,
 }
 
+/// Whether the former team has a friend at a re-opening that is the step with this `number`.
+pub fn has_friend(number: usize, name: Name, before: &State) -> bool {
+    let is_healthy = before.outage.is_none() && before.extra_fault.is_none() && before[name].damage.is_none();
+    is_healthy && !before[name].is_marked && !number.is_multiple_of(3)
+}
+
 impl Run<'_> {
     pub fn reopen(&mut self, name: Name) {
         self.until_released(name);
@@ -29,9 +36,7 @@ impl Run<'_> {
             self.owe(name, Task::Reopen);
         }
 
-        let is_hindered =
-            !self.can_settle(name) || self.state.extra_fault.is_some() || self.state[name].is_marked;
-        if !is_hindered && self[name].data.is_some() && !self.step.is_multiple_of(3) {
+        if has_friend(self.step, name, &self.state) && self[name].data.is_some() {
             self[name].friend = Some(self.let_friend_in(name));
         }
 
