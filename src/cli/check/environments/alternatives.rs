@@ -2,66 +2,22 @@
 
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, HashMap};
-use std::hash::{Hash, Hasher};
-use std::rc::Rc;
 
 use super::Environments;
-use super::clusters::{Clusters, may_be_sample};
+use super::clusters::may_be_sample;
+use super::division::{Division, Included};
 use super::loans::{Borrower, Loans};
-use super::manifests::{Contents, Manifest};
+use super::manifests::Contents;
 use super::merge::Merged;
-use super::pool::{Lender, Lent, Pool};
+use super::pool::Lender;
 use super::previous::RootKey;
 use super::views::View;
 use crate::cli::check::inventory::Inventory;
 use crate::cli::check::report::Report;
-use crate::cli::check::unconfirmed::UnconfirmedSecret;
 use crate::cli::exit::Failure;
 use crate::cli::repository::Root;
 use crate::rules::hash_of;
-use crate::scan::roots::{Candidates, Presence};
-
-/// The input, divided among clusters.
-pub(super) struct Division<'a> {
-    pub(super) clusters: &'a Clusters,
-    pub(super) candidates: &'a Candidates<'a>,
-    /// What each root has.
-    pub(super) contents: &'a [Contents],
-    pub(super) pool: &'a Pool,
-}
-
-/// An object of one evaluation.
-pub(super) struct Included<'a> {
-    manifest: &'a Manifest,
-    is_reported: bool,
-    is_sample: bool,
-    unconfirmed: Option<&'a Rc<UnconfirmedSecret>>,
-}
-
-impl<'a> Included<'a> {
-    pub(super) fn lent(lent: &'a Lent, view: &View) -> Self {
-        let is_reported = view.reports(lent.lender, lent.manifest.kind.is_some());
-        let unconfirmed = lent.unconfirmed.as_ref().filter(|_| is_reported);
-        Self { manifest: &lent.manifest, is_reported, is_sample: lent.is_sample, unconfirmed }
-    }
-
-    fn add_to(&self, inventory: &mut Inventory) {
-        if self.is_reported {
-            inventory.add_object(self.manifest.object(), self.is_sample);
-        } else {
-            inventory.add_borrowed(self.manifest.object(), self.is_sample);
-        }
-        inventory
-            .unconfirmed
-            .extend(self.unconfirmed.map(|it| (self.manifest.identity.clone(), Rc::clone(it))));
-    }
-}
-
-impl Hash for Included<'_> {
-    fn hash<H: Hasher>(&self, state: &mut H) {
-        (self.manifest.fingerprint, self.is_reported, self.is_sample, self.unconfirmed).hash(state);
-    }
-}
+use crate::scan::roots::Presence;
 
 impl Environments {
     pub(super) fn check_alternatives(

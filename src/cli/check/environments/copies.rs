@@ -3,9 +3,9 @@
 use std::collections::{BTreeSet, HashSet};
 
 use super::Environments;
-use super::alternatives::Division;
 use super::clusters::share_branch;
 use super::definitions::{is_tenant, tenants};
+use super::division::Division;
 use super::links::Scope;
 use super::manifests::Contents;
 use super::pool::{Lender, Lent};

@@ -125,7 +125,7 @@ impl Links {
 
         match kind {
             None | Some(Kind::SecretContract) => {
-                links.offers_if_shared.push(Scope::Namespace(namespace).id())
+                links.offers_if_shared.push(Scope::Namespace(namespace).id());
             }
             Some(kind) => {
                 links.share(claims(kind, &object.value));

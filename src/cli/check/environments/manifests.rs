@@ -1,10 +1,9 @@
 //! Describes each object once, however many roots have it.
 
 use std::collections::{BTreeSet, HashMap};
-use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::rc::Rc;
 
-use super::definitions::identity;
+use super::definitions::{fingerprint, identity};
 use super::links::Links;
 use super::previous::Previous;
 use crate::api::Kind;
@@ -129,28 +128,4 @@ impl<'a> Catalog<'a> {
             repeated: object.repeated.clone(),
         }))
     }
-}
-
-/// Hashes the content of `node` and the place of each field. A document is known by its address, so the nodes that are compared
-/// must all stay alive.
-pub(super) fn fingerprint(node: &Node) -> u64 {
-    fn feed(node: &Node, hasher: &mut DefaultHasher) {
-        let origin = node.origin().map_or(0, |origin| std::ptr::from_ref(origin).addr());
-        let form = [node.is_map(), node.is_list(), node.text().is_some(), node.lacks_colon()];
-        let size = node.items().len() + node.entries().len();
-        (origin, node.line, u32::from_le_bytes(form.map(u8::from)), size).hash(hasher);
-
-        match node.text() {
-            Some(text) => text.hash(hasher),
-            None if size == 0 => node.scalar().hash(hasher),
-            None => {
-                node.entries().iter().for_each(|(key, _)| key.hash(hasher));
-                node.children().for_each(|child| feed(child, hasher));
-            }
-        }
-    }
-
-    let mut hasher = DefaultHasher::new();
-    feed(node, &mut hasher);
-    hasher.finish()
 }

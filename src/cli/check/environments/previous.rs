@@ -4,9 +4,8 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::PathBuf;
 use std::rc::Rc;
 
-use super::definitions::identity;
+use super::definitions::{fingerprint, identity};
 use super::links::{self, ScopeId};
-use super::manifests::fingerprint;
 use crate::api::Kind;
 use crate::cli::check::classify::kind_of;
 use crate::cli::check::facts::{Key, key};
