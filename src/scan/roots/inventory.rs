@@ -65,7 +65,7 @@ impl Inventory {
 
     /// Equal for the sets of manifests that define the same objects.
     pub(super) fn key(&self) -> Vec<u64> {
-        let mut objects = Vec::from_iter(self.all.iter().copied());
+        let mut objects: Vec<u64> = self.all.iter().copied().collect();
         objects.sort_unstable();
         objects
     }

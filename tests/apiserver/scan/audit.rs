@@ -1,10 +1,11 @@
 //! The contracts and ages of Secrets, and the Secrets without a reference.
 
+use covenant::process::clock;
 use harness::audit::audit;
 use harness::program::covenant;
 use harness::user::User;
 use harness::{cluster, json_schema, namespace};
-use jiff::{SignedDuration, Timestamp};
+use jiff::SignedDuration;
 use serde_json::{Value, json};
 
 use super::kinds::{create, object};
@@ -12,7 +13,7 @@ use super::kinds::{create, object};
 const ROTATED_AT: &str = "secrets.codepop.tech/rotated-at";
 
 fn days_ago(days: i64) -> String {
-    (Timestamp::now() - SignedDuration::from_hours(days * 24 + 1)).to_string()
+    (clock::now() - SignedDuration::from_hours(days * 24 + 1)).to_string()
 }
 
 fn secret(name: &str, metadata: &Value) -> Value {

@@ -1,6 +1,7 @@
 //! The time of a Database's password, for someone who may read no Secret.
 
 use covenant::api::names::ROTATED_AT_ANNOTATION;
+use covenant::process::clock;
 use harness::Finished as _;
 use harness::lab::{DATABASE, TENANT, uid};
 use harness::world::World;
@@ -13,7 +14,7 @@ use serde_json::{Value, json};
 use super::user::User;
 
 fn days_ago(days: i64) -> String {
-    (Timestamp::now() - SignedDuration::from_hours(days * 24 + 1)).to_string()
+    (clock::now() - SignedDuration::from_hours(days * 24 + 1)).to_string()
 }
 
 /// Waits until the status has the time of the stored password, and returns it.

@@ -2,6 +2,7 @@
 
 use std::os::unix::fs::PermissionsExt as _;
 
+use harness::environment::Command;
 use harness::program;
 
 use super::{Repository, secret};
@@ -51,7 +52,7 @@ fn a_terminal_shows_a_counter_at_once_except_in_ci() {
         let covenant = repository.command(&super::HELMS[0], &[]);
         let line = format!("stty rows 40 cols 80; '{}' scan . --helm", covenant.get_program().display());
         // `script`, from util-linux, provides a pseudo-terminal.
-        let mut script = harness::environment::Command::new("script");
+        let mut script = Command::new("script");
         script.args(["-qec", &line, "/dev/null"]).current_dir(repository.path("."));
         script.envs(covenant.get_envs().filter_map(|(name, value)| Some((name, value?))));
         script.env("TERM", "xterm").envs(variables.iter().copied());
