@@ -89,6 +89,41 @@ fn an_application_is_evaluated_without_its_neighbours_and_once_for_all_its_overl
 }
 
 #[test]
+fn a_shared_contract_meets_the_contract_that_a_borrowed_workload_names() {
+    let contract = |name: &str, spec: &str| {
+        format!(
+            "apiVersion: secrets.codepop.tech/v1alpha1\nkind: SecretContract\nmetadata: {{name: {name}, namespace: bank}}\n\
+             spec: {{{spec}}}\n"
+        )
+    };
+    let listing = "secretRef: {name: main}, injection: {mode: EnvVars}, requiredKeys: [{name: A}], \
+        workloadRefs: [{apiVersion: apps/v1, kind: Deployment, name: api, containers: [api]}]";
+    let workload = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: api, namespace: bank}\nspec:\n  template:\n    \
+        metadata:\n      labels: {secrets.codepop.tech/inject: 'true'}\n      \
+        annotations: {secrets.codepop.tech/contracts: 'main,extra'}\n    spec: {containers: [{name: api}]}\n";
+
+    // The two roots with the contract `extra` contradict each other, so no other root borrows from them.
+    let mut files = Vec::new();
+    for (root, cluster, objects) in [
+        ("main", "prod", contract("main", listing)),
+        ("api", "prod", workload.to_owned()),
+        ("api-dev", "dev", workload.to_owned()),
+        ("one", "prod", contract("extra", "secretRef: {name: one}")),
+        ("two", "prod", contract("extra", "secretRef: {name: two}")),
+    ] {
+        let deployer = format!(
+            "apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {{name: {root}}}\nspec:\n  \
+             source: {{repoURL: https://git.example.com/shop, path: {root}}}\n  destination: {{name: {cluster}}}\n"
+        );
+        files.push((format!("{root}/kustomization.yaml"), KUSTOMIZATION.to_owned()));
+        files.push((format!("{root}/all.yaml"), objects));
+        files.push((format!("argocd/{root}.yaml"), deployer));
+    }
+
+    assert!(sizes("through-workload", &files).contains(&3), "both contracts and the workload");
+}
+
+#[test]
 fn each_alternative_gets_the_shared_objects_without_counting_them_again() {
     let sample = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: sample}\nspec: {template: {spec: {containers: \
         [{name: app, env: [{name: A, valueFrom: {secretKeyRef: {name: web, key: a}}}]}]}}}\n";
