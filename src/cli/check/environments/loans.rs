@@ -52,7 +52,8 @@ impl<'a> Borrower<'a> {
         // Another root in the cluster may have an equal copy of an object.
         let is_own = lender.root() == Some(self.index)
             || lender.is_alternative() && self.identities.contains(&manifest.identity);
-        !is_own && (manifest.is_postgresql() || self.namespaces.contains(manifest.namespace()))
+        let crosses_namespaces = manifest.is_postgresql() || manifest.is_copier;
+        !is_own && (crosses_namespaces || self.namespaces.contains(manifest.namespace()))
     }
 }
 

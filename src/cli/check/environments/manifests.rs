@@ -14,7 +14,7 @@ use crate::cli::input::yaml::{Node, RepeatedKey, Tree};
 use crate::cli::repository::Root;
 use crate::rules::hash_of;
 use crate::scan::ObjectRef;
-use crate::scan::makers::Maker;
+use crate::scan::makers::{Maker, Reach};
 
 /// An object that gets a result or can affect one. It shares its content with the roots.
 pub(super) struct Manifest {
@@ -24,6 +24,8 @@ pub(super) struct Manifest {
     pub(super) kind: Option<Kind>,
     pub(super) identity: Key,
     pub(super) is_fact: bool,
+    /// Whether the object puts a Secret into other namespaces than its own.
+    pub(super) is_copier: bool,
     /// For a Covenant object or a fact, a hash of its identity and one of its content.
     pub(super) definition: Option<(u64, u64)>,
     pub(super) links: Links,
@@ -43,7 +45,7 @@ impl Manifest {
         &self.identity.2
     }
 
-    /// Whether this is an Instance, a Database or a Tenant. Only those affect each other across namespaces.
+    /// Whether this is an Instance, a Database or a Tenant. Those affect each other across namespaces.
     pub(super) fn is_postgresql(&self) -> bool {
         self.kind.is_some_and(|kind| kind != Kind::SecretContract)
     }
@@ -122,6 +124,7 @@ impl<'a> Catalog<'a> {
             definition: (kind.is_some() || is_fact).then(|| (hash_of(&identity), hash_of(&object.value))),
             identity,
             is_fact,
+            is_copier: makers.iter().any(|it| matches!(it.reach, Reach::OtherNamespaces | Reach::Cluster)),
             links,
             place: object.place.clone(),
             node: object.lines.clone(),

@@ -124,6 +124,32 @@ fn a_shared_contract_meets_the_contract_that_a_borrowed_workload_names() {
 }
 
 #[test]
+fn an_alternative_gets_a_maker_that_writes_into_its_namespace_from_another() {
+    let own = format!("{CONTRACT_AND_SERVICE}---\n{SECRET}")
+        .replace("metadata: {name: web}", "metadata: {name: web, namespace: bank}");
+    let copier = "apiVersion: external-secrets.io/v1\nkind: ClusterExternalSecret\nmetadata: {name: web}\n\
+        spec: {namespaces: [bank], externalSecretSpec: {target: {name: web}}}\n";
+    let files = [
+        ("dev/kustomization.yaml", KUSTOMIZATION),
+        ("dev/all.yaml", own.as_str()),
+        ("prod/kustomization.yaml", KUSTOMIZATION),
+        ("prod/all.yaml", own.as_str()),
+        ("infra/kustomization.yaml", KUSTOMIZATION),
+        ("infra/all.yaml", copier),
+    ];
+
+    let seen = RefCell::new(Vec::new());
+    let report = read("copier", &files).evaluate(None, |inventory, _| {
+        let makers = inventory.facts.makers("bank", "web");
+        seen.borrow_mut().push(makers.iter().any(|it| it.object.kind == "ClusterExternalSecret"));
+        Ok(list(inventory))
+    });
+
+    assert!(report.is_ok());
+    assert_eq!(seen.into_inner(), [true; 3]);
+}
+
+#[test]
 fn each_alternative_gets_the_shared_objects_without_counting_them_again() {
     let sample = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: sample}\nspec: {template: {spec: {containers: \
         [{name: app, env: [{name: A, valueFrom: {secretKeyRef: {name: web, key: a}}}]}]}}}\n";
