@@ -22,7 +22,7 @@ impl Application {
         app.kubectl(&format!("patch deployment/web -p {}", json!({"spec": {"template": template}})))
             .success();
         app.start_pod(LONG_AGO);
-        app.kubectl("rollout status deployment/web").success();
+        app.until_rolled_out();
         app.cluster.create(&json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
             "metadata": {"name": "mail", "namespace": app.namespace}, "spec": {
                 "secretRef": {"name": "mail"}, "requiredKeys": [{"name": "token"}],
@@ -229,7 +229,7 @@ fn pods_that_injection_would_refuse_block_even_a_revocation() {
         json!({"labels": {INJECT_LABEL: "true"}, "annotations": {CONTRACTS_ANNOTATION: "web,mail"}});
     app.change_deployment(&json!({"template": {"metadata": metadata}}));
     app.start_pod(LONG_AGO);
-    app.kubectl("rollout status deployment/web").success();
+    app.until_rolled_out();
     let injects = json!({"spec": {"injection": {"mode": "EnvVars"},
         "workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web", "containers": ["web"]}]}});
     let [_, mut mail] = ["web", "mail"].map(|name| app.cluster.patch("sctr", &app.namespace, name, &injects));

@@ -42,7 +42,7 @@ fn label(value: &str) -> Value {
 pub(super) fn roll_out(app: &Application, pod: &Value) {
     app.change_deployment(&json!({"template": {"spec": pod}}));
     app.start_pod(LONG_AGO);
-    app.kubectl("rollout status deployment/web").success();
+    app.until_rolled_out();
 }
 
 #[test]

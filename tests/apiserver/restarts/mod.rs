@@ -103,6 +103,11 @@ impl Application {
         self.cluster.patch("pod", &self.namespace, &name, &status);
     }
 
+    /// `kubectl` gives up on a Deployment that has passed its progress deadline, even if its last Pod has just become ready.
+    fn until_rolled_out(&self) {
+        wait_until("the rollout ends", || self.kubectl("rollout status deployment/web").is_success());
+    }
+
     fn allow_restarts(&self) {
         for file in ["role", "policy"] {
             cluster()
@@ -172,7 +177,7 @@ impl Application {
 #[ignore = "slow"]
 fn status_names_outdated_pods_and_waits_for_the_latest_secret() {
     let app = Application::without_restart_on_change();
-    app.kubectl("rollout status deployment/web").success();
+    app.until_rolled_out();
     let proxy = app.start_proxy();
     // A fault that does nothing only counts the requests that it matches.
     let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);

@@ -163,7 +163,7 @@ fn a_restart_is_not_done_before_min_ready_seconds() {
 fn a_generated_value_restarts_and_its_rollback_gets_the_command_that_skips_the_interval() {
     let app = Application::restartable();
     // A late update of the Deployment's status would make a patch conflict, and so be sent again.
-    app.kubectl("rollout status deployment/web").success();
+    app.until_rolled_out();
     let proxy = app.start_proxy();
     let flags = app.flags_with_long_interval();
     let _controller = app.start_controller_via(&proxy, &flags);

@@ -70,7 +70,7 @@ fn assert_waits_for_mounted_files(contract: &Value) {
     let volume = json!({"name": "web", "secret": {"secretName": "web"}});
     app.change_deployment(&json!({"template": {"spec": {"volumes": [volume], "containers": [container]}}}));
     app.start_pod(LONG_AGO);
-    app.kubectl("rollout status deployment/web").success();
+    app.until_rolled_out();
     app.stay_ready();
     let _controller = app.start_controller(&app.flags());
     app.status(&["--wait=2m"]).assert_code(0);

@@ -3,7 +3,7 @@
 use harness::contracts::condition;
 use harness::fault::{Fault, refuse_each_read, refuse_each_read_with};
 use harness::lab::uid;
-use harness::{Finished as _, wait_until};
+use harness::wait_until;
 use serde_json::{Value, json};
 
 use crate::restarts::{Application, LONG_AGO};
@@ -78,7 +78,7 @@ fn a_wrong_value_stops_at_the_first_workload_when_each_read_is_refused_with_429(
 
         // Neither this restart nor the StatefulSet's wait may decide the order of the next round.
         app.start_pod(LONG_AGO);
-        app.kubectl("rollout status deployment/web").success();
+        app.until_rolled_out();
         for status in [&json!({"content": null}), &before] {
             app.cluster.patch("sctr", &app.namespace, "web/status", &json!({"status": status}));
         }
