@@ -180,7 +180,7 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
             .success()
     };
     kubectl("create serviceaccount team", None);
-    kubectl("create role team --verb=get --resource=secrets,secretcontracts", None);
+    kubectl("create role team --verb=get,list --resource=secrets,secretcontracts,postgresqltenants", None);
     kubectl(&format!("create rolebinding team --role=team --serviceaccount={}:team", lab.namespace), None);
     let team = lab.cluster().kubeconfig_of(&lab.namespace, "team");
     let contract = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
@@ -202,7 +202,7 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     kubectl(&format!("annotate pgdb {database} database.ayatori.ddupan.top/rotate=1"), None);
     let output = wait(lab.cluster().kubeconfig());
     output.assert_code(1).assert_stderr_has("the new password");
-    assert_eq!(wait(&team).code, 0, "rights on the PostgreSQL kinds are optional");
+    assert_eq!(wait(&team).code, 0, "the permission to read Databases is optional");
 
     let is_delivery = |write: &Request| {
         write.target.contains("/secrets/main-shop-postgresql") && !write.target.contains("dryRun")
