@@ -1,20 +1,14 @@
 //! The contracts and ages of Secrets, and the Secrets without a reference.
 
-use covenant::process::clock;
 use harness::audit::audit;
 use harness::program::covenant;
 use harness::user::User;
-use harness::{cluster, json_schema, namespace};
-use jiff::SignedDuration;
+use harness::{cluster, days_ago, json_schema, namespace};
 use serde_json::{Value, json};
 
 use super::kinds::{create, object};
 
 const ROTATED_AT: &str = "secrets.codepop.tech/rotated-at";
-
-fn days_ago(days: i64) -> String {
-    (clock::now() - SignedDuration::from_hours(days * 24 + 1)).to_string()
-}
 
 fn secret(name: &str, metadata: &Value) -> Value {
     object("v1", "Secret", name, json!({"metadata": metadata, "stringData": {"token": "CANARY"}}))

@@ -1,21 +1,16 @@
 //! The time of a Database's password, for someone who may read no Secret.
 
 use covenant::api::names::ROTATED_AT_ANNOTATION;
-use covenant::process::clock;
-use harness::Finished as _;
 use harness::lab::{DATABASE, TENANT, uid};
 use harness::world::World;
 use harness::world::evidence::{is_ready, set_time_of_change};
 use harness::world::fixtures::import;
 use harness::world::team::rotating_database;
-use jiff::{SignedDuration, Timestamp};
+use harness::{Finished as _, days_ago};
+use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::user::User;
-
-fn days_ago(days: i64) -> String {
-    (clock::now() - SignedDuration::from_hours(days * 24 + 1)).to_string()
-}
 
 /// Waits until the status has the time of the stored password, and returns it.
 #[track_caller]
