@@ -65,14 +65,13 @@ fn a_key_that_outlives_its_manifest_is_named_with_the_command_that_removes_it() 
 
 mod nightly {
     use std::collections::BTreeSet;
-    use std::path::Path;
     use std::process::Stdio;
 
     use base64::Engine as _;
     use base64::engine::general_purpose::STANDARD;
     use covenant::controlplane::binaries;
     use harness::environment::Command;
-    use harness::operator::{Operator, real_or_built};
+    use harness::operator::{Operator, install_real};
     use harness::vault::{IN_MEMORY, Vault};
     use harness::wait_until;
     use serde_json::{Value, json};
@@ -143,9 +142,7 @@ spec:
 
     /// Starts the real operator. The store `shop` has the `token` of `mail`, and the store `office` has its `login`.
     fn start_operator(namespace: &str) -> (Operator, Vault) {
-        let folder = real_or_built(Path::new(env!("CARGO_TARGET_TMPDIR")));
-        cluster().kubectl(&["apply", "--server-side", "-f", folder.join("crds").to_str().unwrap()]).success();
-        cluster().wait_for_definitions();
+        install_real(cluster());
 
         let vault = Vault::start(cluster(), IN_MEMORY);
         let token = &vault.post("auth/token/create", &json!({}))["auth"]["client_token"];
@@ -161,7 +158,7 @@ spec:
             cluster().create(&json!({"apiVersion": "external-secrets.io/v1", "kind": "SecretStore",
                 "metadata": {"name": store, "namespace": namespace}, "spec": {"provider": {"vault": provider}}}));
         }
-        (Operator::start_real(cluster(), &folder), vault)
+        (Operator::start_real(cluster()), vault)
     }
 
     fn apply(namespace: &str, manifests: &str) {

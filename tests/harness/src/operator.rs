@@ -1,5 +1,5 @@
-//! Syncs ExternalSecrets for the tests. If `COVENANT_TEST_ESO` names a folder, the real External Secrets Operator in it is
-//! used. Otherwise a fake operator runs in the test process.
+//! Syncs ExternalSecrets for the tests. If `COVENANT_TEST_ESO` is set, the real External Secrets Operator is used.
+//! Otherwise a fake operator runs in the test process.
 
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -16,33 +16,53 @@ use crate::environment::Command;
 use crate::installation::shipped;
 use crate::lab::Lab;
 use crate::vault::Vault;
-use crate::{Cluster, Finished as _, admin_client, repository, wait_until};
+use crate::{Cluster, Finished as _, admin_client, go, wait_until};
 
-pub fn real() -> Option<PathBuf> {
-    std::env::var_os("COVENANT_TEST_ESO").map(|folder| std::path::absolute(folder).unwrap())
+/// The Go module in `tests/assets` that pins the real operator.
+const MODULE: &str = "external-secrets";
+
+fn is_real() -> bool {
+    std::env::var_os("COVENANT_TEST_ESO").is_some()
 }
 
-/// The folder in `COVENANT_TEST_ESO`. Without that variable, the operator is built below `cache`, once for all tests.
-pub fn real_or_built(cache: &Path) -> PathBuf {
+/// The real operator's executable, which is built once for all tests.
+fn program() -> &'static Path {
     static BUILT: OnceLock<PathBuf> = OnceLock::new();
-    let build = || {
-        let folder = cache.join("external-secrets");
-        let script = repository().join("tests/assets/external-secrets/build");
-        assert!(Command::downloading(script).arg(&folder).status().unwrap().success());
-        folder
-    };
-    real().unwrap_or_else(|| BUILT.get_or_init(build).clone())
+    BUILT.get_or_init(|| go::build(MODULE))
+}
+
+/// Builds the real operator, and installs its CRDs.
+pub fn install_real(cluster: &Cluster) {
+    program();
+    let definitions =
+        go::dependency(MODULE, "github.com/external-secrets/external-secrets").join("config/crds/bases");
+    cluster
+        .kubectl(&["apply", "--server-side", "--force-conflicts", "-k", definitions.to_str().unwrap()])
+        .success();
+
+    // The operator's chart can still serve v1beta1, so the tests of the admission policies try that version too.
+    let serve = json!([{"op": "test", "path": "/spec/versions/1/name", "value": "v1beta1"},
+        {"op": "replace", "path": "/spec/versions/1/served", "value": true}]);
+    cluster
+        .kubectl(&[
+            "patch",
+            "crd/externalsecrets.external-secrets.io",
+            "--type=json",
+            "-p",
+            &serve.to_string(),
+        ])
+        .success();
+    cluster.wait_for_definitions();
 }
 
 /// Installs the operator's CRDs and a ClusterSecretStore. The real operator gets `manifests/openbao/store.yaml`; the fake
 /// operator gets a stub that is marked Ready.
 pub fn install(lab: &Lab, vault: &Vault) {
-    let Some(folder) = real() else {
+    if !is_real() {
         install_stand_in(lab.cluster());
         return;
-    };
-    lab.cluster().kubectl(&["apply", "--server-side", "-f", folder.join("crds").to_str().unwrap()]).success();
-    lab.cluster().wait_for_definitions();
+    }
+    install_real(lab.cluster());
     let server = json!({"apiVersion": "v1", "kind": "ConfigMap", "data": {"ca.crt": vault.authority},
         "metadata": {"name": "covenant-openbao", "namespace": "covenant-system"}});
     let mut store: Value =
@@ -70,9 +90,10 @@ pub fn install_stand_in(cluster: &Cluster) {
 
 /// Makes the ClusterSecretStore not Ready. Call `install` again to repair it.
 pub fn break_store(lab: &Lab) {
-    let patch = match real() {
-        Some(_) => json!({"spec": {"provider": {"vault": {"auth": {"kubernetes": {"role": "mistyped"}}}}}}),
-        None => json!({"status": {"conditions": [{"type": "Ready", "status": "False"}]}}),
+    let patch = if is_real() {
+        json!({"spec": {"provider": {"vault": {"auth": {"kubernetes": {"role": "mistyped"}}}}}})
+    } else {
+        json!({"status": {"conditions": [{"type": "Ready", "status": "False"}]}})
     };
     lab.cluster()
         .kubectl(&["patch", "clustersecretstore/covenant", "--type=merge", "-p", &patch.to_string()])
@@ -89,9 +110,9 @@ pub enum Operator {
 }
 
 impl Operator {
-    pub fn start_real(cluster: &Cluster, folder: &Path) -> Self {
+    pub fn start_real(cluster: &Cluster) -> Self {
         let processes = Processes::new().unwrap();
-        let mut command = Command::new(folder.join("external-secrets"));
+        let mut command = Command::new(program());
         command
             .args(["--metrics-addr=0", "--store-requeue-interval=5s"])
             .env("KUBECONFIG", cluster.kubeconfig());
@@ -101,8 +122,8 @@ impl Operator {
 
     pub fn start(lab: &Lab, vault: &Arc<Vault>) -> Self {
         let cluster = lab.cluster();
-        if let Some(folder) = real() {
-            return Self::start_real(cluster, &folder);
+        if is_real() {
+            return Self::start_real(cluster);
         }
         let (running, stopped) = mpsc::channel();
         let (namespace, vault) = (lab.namespace.clone(), vault.clone());

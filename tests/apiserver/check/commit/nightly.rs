@@ -1,8 +1,6 @@
 //! Compares what `check` predicts with what the real External Secrets Operator does.
 
-use std::path::Path;
-
-use harness::operator::{Operator, real_or_built};
+use harness::operator::{Operator, install_real};
 use harness::{Finished as _, cluster};
 use serde_json::{Value, json};
 
@@ -11,13 +9,11 @@ use super::{Team, expect, with};
 
 /// Installs and starts the operator, with a generator of passwords for a new team.
 fn start() -> (Team, Operator) {
-    let folder = real_or_built(Path::new(env!("CARGO_TARGET_TMPDIR")));
     let team = Team::new();
-    cluster().kubectl(&["apply", "--server-side", "-f", folder.join("crds").to_str().unwrap()]).success();
-    cluster().wait_for_definitions();
+    install_real(cluster());
     let rules = json!({"length": 24, "noUpper": false, "allowRepeat": true});
     cluster().create(&team.object(["generators.external-secrets.io/v1alpha1", "Password"], "web", rules));
-    (team, Operator::start_real(cluster(), &folder))
+    (team, Operator::start_real(cluster()))
 }
 
 /// Applies an ExternalSecret, and waits until the operator has synced this version of it.

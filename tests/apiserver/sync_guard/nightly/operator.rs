@@ -1,13 +1,11 @@
 //! Tests the guard with the real External Secrets Operator and a real Vault.
 
-use std::path::Path;
-
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use harness::contracts::until;
 use harness::controller::Controller;
 use harness::environment::Command;
-use harness::operator::{Operator, real_or_built};
+use harness::operator::{Operator, install_real};
 use harness::program::unwrapped;
 use harness::vault::{IN_MEMORY, Vault};
 use harness::{Finished as _, cluster, eventually_or};
@@ -27,14 +25,12 @@ fn create_store(team: &Team, vault: &Vault) {
 #[test]
 #[ignore = "slow"]
 fn the_good_value_stays_until_the_vault_or_the_contract_is_corrected() {
-    let folder = real_or_built(Path::new(env!("CARGO_TARGET_TMPDIR")));
     let team = Team::new();
-    cluster().kubectl(&["apply", "--server-side", "-f", folder.join("crds").to_str().unwrap()]).success();
-    cluster().wait_for_definitions();
+    install_real(cluster());
     cluster().apply_folder("sync-guard");
     let vault = Vault::start(cluster(), IN_MEMORY);
     create_store(&team, &vault);
-    let _operator = Operator::start_real(cluster(), &folder);
+    let _operator = Operator::start_real(cluster());
     let _controller = Controller::alone(&team.namespace);
 
     // The operator may hash a name of 28 characters in its field manager.
