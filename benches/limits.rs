@@ -11,12 +11,16 @@
     reason = "a program for people who measure"
 )]
 
+#[expect(dead_code, reason = "the shapes use the rest")]
+#[path = "support/shapes/manifests.rs"]
+mod manifests;
 #[expect(dead_code, reason = "these runs may fail, and need no Git")]
 mod support;
 
 use std::path::Path;
 use std::process::{Command, ExitCode};
 
+use manifests::{application_set, each, flux, object};
 use support::repository::{new_folder, report, write};
 use support::usage::cost_of;
 
@@ -81,23 +85,10 @@ fn run(top: &Path, command: &str) -> (String, f64) {
     (outcome, cost.cpu)
 }
 
-fn each(count: usize, text: impl Fn(usize) -> String) -> String {
-    (0..count).map(text).collect()
-}
-
-fn flux(name: &str, spec: &str) -> String {
-    format!(
-        "---\napiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\nmetadata: {{name: {name}}}\n\
-         spec: {{sourceRef: {{kind: GitRepository, name: flux-system}}, {spec}}}\n"
-    )
-}
-
 /// A Deployment that uses a Secret, with `more` as further fields of its spec.
-fn deployment(name: &str, more: &str) -> String {
-    format!(
-        "---\napiVersion: apps/v1\nkind: Deployment\nmetadata: {{name: {name}}}\nspec: {{{more}, template: {{spec: \
-         {{containers: [{{name: app, envFrom: [{{secretRef: {{name: {name}}}}}]}}]}}}}}}\n"
-    )
+fn deployment_with(name: &str, more: &str) -> String {
+    let pod = format!("{{containers: [{{name: app, envFrom: [{{secretRef: {{name: {name}}}}}]}}]}}");
+    object("apps/v1", "Deployment", name, &format!("spec: {{{more}, template: {{spec: {pod}}}}}"))
 }
 
 /// A list of 200 bytes that expands to 100,000 values.
@@ -107,14 +98,14 @@ fn laughs() -> String {
 }
 
 fn variable_with_aliases(top: &Path) {
-    let spec = format!("path: app, postBuild: {{substitute: {{V: '{}'}}}}", laughs());
-    write(top, "cluster/all.yaml", &flux("app", &spec));
-    write(top, "app/all.yaml", &deployment("web", &format!("x: [{}]", "'${V}', ".repeat(2_000))));
+    let spec = format!(", postBuild: {{substitute: {{V: '{}'}}}}", laughs());
+    write(top, "cluster/all.yaml", &flux("app", "app", &spec));
+    write(top, "app/all.yaml", &deployment_with("web", &format!("x: [{}]", "'${V}', ".repeat(2_000))));
 }
 
 fn copies(top: &Path) {
     write(top, "base/kustomization.yaml", "resources: [all.yaml]\n");
-    write(top, "base/all.yaml", &deployment("web", "replicas: 1"));
+    write(top, "base/all.yaml", &deployment_with("web", "replicas: 1"));
     write(top, "patch.yaml", &each(12, |n| format!("- {{op: copy, from: /spec, path: /spec/copy-{n}}}\n")));
     for overlay in 0..1_000 {
         let fields = "resources: [../base]\npatches: [{path: ../patch.yaml, target: {kind: Deployment}}]\n";
@@ -128,24 +119,18 @@ fn long_variable(top: &Path) {
         "x".repeat(100_000)
     );
     let sources = "substituteFrom: [{kind: ConfigMap, name: settings}]";
-    let deployer = |n| {
-        flux(&format!("app-{n}"), &format!("path: app, postBuild: {{{sources}, substitute: {{N: n{n}}}}}"))
-    };
+    let deployer =
+        |n| flux(&format!("app-{n}"), "app", &format!(", postBuild: {{{sources}, substitute: {{N: n{n}}}}}"));
     write(top, "cluster/all.yaml", &(settings + &each(500, deployer)));
-    write(top, "app/all.yaml", &deployment("web", &format!("x: [{}]", "'${V}', ".repeat(150))));
+    write(top, "app/all.yaml", &deployment_with("web", &format!("x: [{}]", "'${V}', ".repeat(150))));
 }
 
 fn aliases(top: &Path) {
-    write(top, "all.yaml", &each(1_000, |n| deployment(&format!("web-{n}"), &format!("x: {}", laughs()))));
-}
-
-fn application_set(name: &str, [first, second]: [&str; 2], path: &str) -> String {
-    format!(
-        "---\napiVersion: argoproj.io/v1alpha1\nkind: ApplicationSet\nmetadata: {{name: {name}}}\nspec:\n  \
-         generators: [{{matrix: {{generators: [{first}, {second}]}}}}]\n  \
-         template:\n    metadata: {{name: '{name}-{{{{cluster}}}}-{{{{app}}}}'}}\n    \
-         spec: {{source: {{path: '{path}'}}, destination: {{name: '{{{{cluster}}}}', namespace: '{{{{app}}}}'}}}}\n"
-    )
+    write(
+        top,
+        "all.yaml",
+        &each(1_000, |n| deployment_with(&format!("web-{n}"), &format!("x: {}", laughs()))),
+    );
 }
 
 fn list(parameter: &str, count: usize) -> String {
@@ -153,19 +138,23 @@ fn list(parameter: &str, count: usize) -> String {
 }
 
 fn matrices(top: &Path) {
-    let lists = [list("cluster", 150), list("app", 150)];
-    let set = |n| application_set(&format!("set-{n}"), lists.each_ref().map(String::as_str), "app");
+    let matrix = format!("{{matrix: {{generators: [{}, {}]}}}}", list("name", 150), list("app", 150));
+    let destination = "name: '{{name}}', namespace: '{{app}}'";
+    let set = |n| {
+        let set = application_set(&format!("set-{n}"), &matrix, "app", destination);
+        set.replace("-{{name}}", "-{{name}}-{{app}}")
+    };
     write(top, "argo/all.yaml", &each(200, set));
-    write(top, "app/all.yaml", &deployment("web", "replicas: 1"));
+    write(top, "app/all.yaml", &deployment_with("web", "replicas: 1"));
 }
 
 fn broken_documents(top: &Path) {
-    write(top, "all.yaml", &(deployment("web", "replicas: 1") + &"---\n[\n".repeat(3_000_000)));
+    write(top, "all.yaml", &(deployment_with("web", "replicas: 1") + &"---\n[\n".repeat(3_000_000)));
 }
 
 fn large_base(top: &Path) {
     write(top, "level-0/kustomization.yaml", "resources: [all.yaml]\n");
-    write(top, "level-0/all.yaml", &each(3, |n| deployment(&format!("web-{n}"), "replicas: 1")));
+    write(top, "level-0/all.yaml", &each(3, |n| deployment_with(&format!("web-{n}"), "replicas: 1")));
     for level in 1..=12 {
         write(top, &format!("level-{level}/kustomization.yaml"), "resources: [a, b]\n");
         for half in ["a", "b"] {
@@ -180,8 +169,7 @@ fn large_base(top: &Path) {
 }
 
 fn branching_loop(top: &Path) {
-    let deployer = |n| {
-        flux(&format!("loop-{n}"), &format!("path: loop, postBuild: {{substitute: {{V: '${{V}}x{n}'}}}}"))
-    };
+    let deployer =
+        |n| flux(&format!("loop-{n}"), "loop", &format!(", postBuild: {{substitute: {{V: '${{V}}x{n}'}}}}"));
     write(top, "loop/all.yaml", &each(20, deployer));
 }
