@@ -31,7 +31,21 @@ pub const SHAPES: &[Shape] = &[
         code: 0,
         prints: |count| format!("{} admitted, 0 refused", 2 * count),
     },
+    Shape {
+        name: "keys in one workload",
+        command: &["check", "."],
+        count: 500,
+        generate: keys_in_one_workload,
+        code: 0,
+        prints: |count| format!("they need the key \"key-{}\"", 2 * count - 1),
+    },
 ];
+
+/// Like the shape of `scan`, with a contract that does not list the workload.
+fn keys_in_one_workload(top: &Path, keys: usize) {
+    super::scan::keys_in_one_workload(top, keys);
+    write(top, "contract.yaml", &contract("login", ""));
+}
 
 /// Contracts without their Secrets, and as many other Secrets that they might have meant.
 fn missing_secrets(top: &Path, count: usize) {

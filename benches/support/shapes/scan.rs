@@ -207,7 +207,7 @@ fn git_generators(top: &Path, applications: usize) {
 }
 
 /// The workload takes all keys of a Secret, and as many that the Secret lacks.
-fn keys_in_one_workload(top: &Path, keys: usize) {
+pub fn keys_in_one_workload(top: &Path, keys: usize) {
     let values = each(keys, |number| format!("  key-{number}: correct-horse-battery\n"));
     let env = each(2 * keys, |number| variable(&format!("KEY_{number}"), "login", &format!("key-{number}")));
     let objects =
