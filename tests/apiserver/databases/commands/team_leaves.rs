@@ -81,6 +81,7 @@ fn a_team_that_leaves_keeps_no_login_and_only_its_guests_lose_access() {
     let (definitions, _) = retain.split_once("for PGDB").unwrap();
     let step = |lines: &str| paste(&world, &format!("{definitions}{lines}"));
 
+    paste(&world, &retain.replace(team, "misspelled")).assert_code(1);
     paste(&world, &retain).assert_code(0);
     step(&guests).assert_prints(&format!("name:reports namespace:{other}"));
     step(&delete).assert_code(0);
@@ -94,7 +95,14 @@ fn a_team_that_leaves_keeps_no_login_and_only_its_guests_lose_access() {
     world.sql("postgres", &typed.replace("orders_owner", "old"));
     world.store_credential("old", &json!({"username": "old", "password": "new"}));
 
-    assert_eq!(step(&grants).out, format!("{other}/stock viewer\n"));
+    let reserved = format!("{team}/legacy");
+    world.annotate(DATABASE, "old", "reserved-for", &reserved);
+    let listed = step(&grants).out;
+    assert!(
+        listed.split_whitespace().eq([&format!("{other}/stock"), "viewer", "old", &reserved]),
+        "{listed}"
+    );
+    world.annotate(DATABASE, "old", "reserved-for", &format!("{other}/legacy"));
     world.patch_spec(TENANT, &format!("{other}/stock"), &json!({"grants": [grant(other, "counter")]}));
     assert_eq!(step(&grants).out, "");
 
