@@ -121,7 +121,9 @@ fn what_may_not_be_listed_is_unknown() {
     };
 
     let (text, report) = scan("without-contracts", rule("", "secrets"));
-    for part in ["Deployment/web unknown 40d", "spare unknown 300d", "in use (contracts unknown);"] {
+    for part in
+        ["Deployment/web unknown 40d", "spare unknown 300d", "in use (unknown how many have no contract);"]
+    {
         assert!(text.contains(part), "{part}: {text}");
     }
     assert!(!text.contains(" none "), "{text}");

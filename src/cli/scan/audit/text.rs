@@ -39,7 +39,7 @@ pub(crate) fn cells(
 pub(crate) fn without_contract(summary: &ScanSummary) -> String {
     match summary.without_contract {
         Audited::NotAsked => String::new(),
-        Audited::Unknown => " (contracts unknown)".to_owned(),
+        Audited::Unknown => " (unknown how many have no contract)".to_owned(),
         Audited::Known(count) => format!(" ({count} without a contract)"),
     }
 }
