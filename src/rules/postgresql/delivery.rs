@@ -45,7 +45,7 @@ pub(super) fn validate(delivery: Option<&Value>, findings: &mut Findings) {
         }
 
         // Leave the value out of the message, because a team may have put a credential in it.
-        if let Some(detail) = segments(value).into_iter().find_map(placeholder_error) {
+        if let Some(detail) = segments(value).find_map(placeholder_error) {
             findings.push(Finding::invalid(RULE, field, Shown::omitted(), detail));
         } else if let Some(name) = placeholder_in_other_syntax(value) {
             let detail = format!("has {name} in a syntax that is not substituted; did you mean ${{{name}}}?");
@@ -88,8 +88,8 @@ pub(crate) fn fixed_user(template: &str) -> Option<&str> {
         // The application may fill in a variable of its own, such as `$(DB_USER)`.
         Segment::Text(text) => !text.contains(['$', '{']),
     };
-    let has_password = segments(password).into_iter().any(is_password);
-    (has_password && !user.is_empty() && segments(user).into_iter().all(is_fixed)).then_some(user)
+    let has_password = segments(password).any(is_password);
+    (has_password && !user.is_empty() && segments(user).all(is_fixed)).then_some(user)
 }
 
 /// The user and the password of a template that is a URL. Its scheme may be like `jdbc:postgresql`, or a placeholder.
