@@ -33,6 +33,12 @@ pub const SHAPES: &[Shape] = &[
     shape("shared contracts for the Secrets of overlays", 30, shared_contracts, ready),
     shape("a site of its own in each cluster", 40, site_for_each_cluster, ready),
     shape("a folder of Applications for each application and stage", 50, folder_for_each_stage, ready),
+    Shape {
+        code: 1,
+        ..shape("Tenants that ask for one name", 200, colliding_tenants, |count| {
+            format!("and {} more)", count - 4)
+        })
+    },
 ];
 
 fn admitted(objects: usize) -> String {
@@ -105,6 +111,19 @@ fn folder_for_each_stage(top: &Path, count: usize) {
             let deployer = argo_cd(&name, &format!("apps/{name}/{stage}"), stage);
             write(top, &format!("argocd/{name}/{stage}/all.yaml"), &deployer);
         }
+    }
+}
+
+/// Each customer's overlay has forgotten to rename the database.
+fn colliding_tenants(top: &Path, count: usize) {
+    let tenant = postgresql("PostgreSQLTenant", "db", "spec: {provision: {instanceRef: {name: main}}}");
+    kustomization(top, "base", "shop", &tenant);
+    for name in names("customer", count) {
+        write(
+            top,
+            &format!("{name}/kustomization.yaml"),
+            &format!("namespace: {name}\nresources: [../base]\n"),
+        );
     }
 }
 
