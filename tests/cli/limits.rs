@@ -77,6 +77,17 @@ fn a_variable_counts_with_the_size_that_it_has_once_it_is_parsed() {
 }
 
 #[test]
+fn the_text_of_variables_counts_for_all_objects_together() {
+    let repository = Repository::new("limit-text");
+    let spec = format!(", postBuild: {{substitute: {{V: {}}}}}", "x".repeat(100_000));
+    repository.file("cluster/all.yaml", &flux("app", "app", &spec));
+    let object = |n| format!("---\n{}x: '${{V}}'\n", external(&format!("mail-{n}"), "token"));
+    repository.file("app/all.yaml", &(0..200).map(object).collect::<Vec<_>>().concat());
+
+    assert_refused(&repository, ".", "more than 16 MiB of text");
+}
+
+#[test]
 fn a_deployed_manifest_that_is_too_large_fails_the_run() {
     let repository = Repository::new("limit-file");
     let write = |head: &str| {

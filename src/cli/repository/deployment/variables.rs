@@ -7,7 +7,7 @@ use std::rc::Rc;
 use super::envsubst::{self, Variable};
 use super::lookup::sibling;
 use super::written::Written;
-use crate::api::Kind;
+use crate::api::{Kind, Message};
 use crate::cli::input::yaml::{self, Node};
 use crate::cli::repository::kustomize::{Build, MAX_OBJECT_WEIGHT, OBJECT_TOO_LARGE, Stop, check_size};
 use crate::cli::repository::resource::Resource;
@@ -16,6 +16,10 @@ use crate::scan::SecretName;
 use crate::scan::handling::{Sources, Substitution, has_exposed_placeholder};
 
 const SUBSTITUTE: &str = "kustomize.toolkit.fluxcd.io/substitute";
+const TOO_MUCH_TEXT: Message = Message::new(
+    "the variables add more than 16 MiB of text to the objects",
+    "shorten the variables, or split the Flux Kustomization",
+);
 
 /// The variables that a Flux Kustomization substitutes, from its `spec.postBuild`.
 pub(crate) struct Variables {
@@ -138,7 +142,10 @@ impl Variables {
                 new
             };
             let changed = object.node.with_strings(&mut substitute, &convert);
-            if growth.max(added.get()) > MAX_OBJECT_WEIGHT {
+            if growth > MAX_OBJECT_WEIGHT {
+                return Err(Stop::at(cause, TOO_MUCH_TEXT));
+            }
+            if added.get() > MAX_OBJECT_WEIGHT {
                 return Err(Stop::at(cause, OBJECT_TOO_LARGE));
             }
 
