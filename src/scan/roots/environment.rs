@@ -67,7 +67,7 @@ pub(crate) struct Environment {
     /// For the local cluster, the file of the route. A plain folder may have one for each cluster, which someone applies there.
     pub(super) file: String,
     /// The entries that are alternatives to this one.
-    alternatives: Rc<HashSet<usize>>,
+    pub(super) alternatives: Rc<HashSet<usize>>,
     /// For the applications of this cluster, the destinations that get them. Those that differ from this one are other
     /// clusters, however they are written.
     peers: Rc<Vec<Rc<BTreeSet<Place>>>>,

@@ -38,13 +38,14 @@ impl<'a> Candidate<'a> {
 /// The sorted indices of some candidates.
 pub(crate) type Members = Rc<[usize]>;
 
-/// The candidates that go to one destination, by the entry and the file where their route starts.
-type Routes = BTreeMap<(usize, String), (Environment, Vec<usize>)>;
+/// The candidates that one entry takes to one destination, by the file where their route starts.
+type Routes = BTreeMap<String, (Environment, Vec<usize>)>;
 
 /// Finds the candidates for a cluster without looking at those of the others.
 #[derive(Default)]
 struct Index {
-    routes: HashMap<Destination, Routes>,
+    /// By destination and entry.
+    routes: HashMap<Destination, BTreeMap<usize, Routes>>,
     /// The destinations of each entry.
     destinations: HashMap<usize, Vec<Destination>>,
 }
@@ -55,15 +56,22 @@ impl Index {
         for (index, root) in roots.iter().enumerate() {
             for environment in root.environments {
                 let Environment { entry, destination, file, .. } = environment;
-                let routes = all.routes.entry(destination.clone()).or_default();
-                let (_, roots) = routes.entry((*entry, file.clone())).or_insert_with(|| {
+                let entries = all.routes.entry(destination.clone()).or_default();
+                let routes = entries.entry(*entry).or_insert_with(|| {
                     all.destinations.entry(*entry).or_default().push(destination.clone());
-                    (environment.clone(), Vec::new())
+                    Routes::new()
                 });
+                let (_, roots) =
+                    routes.entry(file.clone()).or_insert_with(|| (environment.clone(), Vec::new()));
                 roots.push(index);
             }
         }
         all
+    }
+
+    /// What the entry of `cluster` deploys to its destination.
+    fn routes_of(&self, cluster: &Environment) -> Option<&Routes> {
+        self.routes.get(&cluster.destination)?.get(&cluster.entry)
     }
 }
 
@@ -80,6 +88,7 @@ pub(crate) struct Candidates<'a> {
     sure_by_class: Memo<Class>,
     /// By the class of a cluster, and the further roots that count for its entry alone.
     sure_by_addition: Memo<(Class, Vec<usize>)>,
+    sure_by_entry: Memo<(usize, Destination)>,
     sure_by_cluster: Memo<(usize, Destination, String)>,
 }
 
@@ -103,8 +112,9 @@ impl<'a> Candidates<'a> {
     pub(crate) fn arriving_in(&self, cluster: &Environment) -> Members {
         let find = || {
             let near = self.index().routes.iter().filter(|(it, _)| cluster.destination.may_be(it));
-            let routes = near.flat_map(|(_, routes)| routes.values());
-            arriving(routes, cluster, Arrival::Possibly).into()
+            let entries =
+                near.flat_map(|(_, entries)| entries).filter(|(it, _)| !cluster.alternatives.contains(it));
+            arriving(entries.flat_map(|(_, routes)| routes.values()), cluster, Arrival::Possibly).into()
         };
         self.arriving_by_cluster.get(cluster.key(), || self.arriving_by_class.get(self.class(cluster), find))
     }
@@ -124,43 +134,49 @@ impl<'a> Candidates<'a> {
 
     /// The less is known about where a root goes, the less it takes for another root to compete with it, which keeps both out.
     fn surely_in(&self, cluster: &Environment) -> Members {
-        let routes = self.index().routes.get(&cluster.destination);
-        let of_entry = || {
-            let from_entry = routes.into_iter().flat_map(|it| it.range((cluster.entry, String::new())..));
-            from_entry.take_while(|((entry, _), _)| *entry == cluster.entry).map(|(_, route)| route)
-        };
+        let in_entry = self.sure_by_entry.get(cluster.key(), || self.surely_in_entry(cluster));
+        if cluster.destination.name().is_some() {
+            return in_entry;
+        }
 
-        // A name means the same cluster in every entry. Any other destination is sure only within its entry.
+        // A destination without a name is sure only within its entry, and within its file if it has one.
+        let routes = self.index().routes_of(cluster);
+        let of_file = ["", &cluster.file].into_iter().filter_map(|file| routes?.get(file));
+        let mut more = self.without_rival(&arriving(of_file, cluster, Arrival::Surely));
+        more.retain(|root| in_entry.binary_search(root).is_err());
+        if more.is_empty() { in_entry } else { union(&in_entry, more) }
+    }
+
+    /// The roots that are sure in `cluster`, whichever file of its entry it stands for.
+    fn surely_in_entry(&self, cluster: &Environment) -> Members {
+        // A name means the same cluster in every entry.
         let is_named = cluster.destination.name().is_some();
         let class = self.class(cluster);
         let common = self.sure_by_class.get(class.clone(), || {
             let mut roots = self.without_alternative(&self.arriving_in(cluster));
             if is_named {
-                let sure = arriving(routes.into_iter().flat_map(BTreeMap::values), cluster, Arrival::Surely);
+                let entries = self.index().routes.get(&cluster.destination).into_iter().flatten();
+                let sure =
+                    arriving(entries.flat_map(|(_, routes)| routes.values()), cluster, Arrival::Surely);
                 roots.extend(self.without_rival(&sure));
                 roots.extend(self.without_contradiction(&sure));
             }
             roots.into_iter().collect()
         });
 
-        let written = arriving(of_entry(), cluster, Arrival::No);
+        let routes = self.index().routes_of(cluster).into_iter().flat_map(Routes::values);
+        let written = arriving(routes, cluster, Arrival::No);
         let mut more = self.without_alternative(&written);
-        if !is_named {
-            more.extend(self.without_rival(&arriving(of_entry(), cluster, Arrival::Surely)));
-            // Two generators may select different clusters.
-            if cluster.destination.is_known() {
-                more.extend(self.without_contradiction(&written));
-            }
+        // Two generators may select different clusters.
+        if !is_named && cluster.destination.is_known() {
+            more.extend(self.without_contradiction(&written));
         }
 
         more.retain(|root| common.binary_search(root).is_err());
         if more.is_empty() {
             return common;
         }
-        self.sure_by_addition.get((class, more.iter().copied().collect()), || {
-            more.extend(common.iter());
-            more.into_iter().collect()
-        })
+        self.sure_by_addition.get((class, more.iter().copied().collect()), || union(&common, more))
     }
 
     fn index(&self) -> &Index {
@@ -228,6 +244,11 @@ fn arriving<'a>(
     roots.sort_unstable();
     roots.dedup();
     roots
+}
+
+fn union(roots: &[usize], mut more: BTreeSet<usize>) -> Members {
+    more.extend(roots);
+    more.into_iter().collect()
 }
 
 /// Those of `roots` whose mark is false.
