@@ -22,7 +22,11 @@ pub(super) fn check(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
 }
 
 fn is_merging(maker: &Maker) -> bool {
-    maker.object.is_external_secret() && maker.reach == Reach::Namespace && !maker.is_exclusive()
+    // The role rules out most makers cheaply, and a fleet has many.
+    maker.role != Role::Owns
+        && maker.object.is_external_secret()
+        && maker.reach == Reach::Namespace
+        && !maker.is_exclusive()
 }
 
 /// The Secret's makers in each cluster of its users.

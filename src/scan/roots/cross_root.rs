@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::rc::Rc;
 
+use super::neighbours::Neighbours;
 use super::per_cluster::{self, Lender};
 use super::supply::Supply;
 use super::{Demand, Destination, Environment, Rivals, Root, Standpoint};
@@ -37,6 +38,7 @@ pub(super) struct Lenders<'a> {
     borrowers: HashMap<&'a SecretName, Vec<usize>>,
     /// The destinations that get a source which was not read.
     unread: BTreeSet<&'a Destination>,
+    neighbours: Neighbours,
     creating: Index,
     /// The sets of manifests that only merge keys into a Secret, without creating it.
     merging: Index,
@@ -75,6 +77,7 @@ impl<'a> Lenders<'a> {
             rivals,
             borrowers,
             unread,
+            neighbours: Neighbours::new(roots),
             creating,
             merging,
             standpoints: HashMap::new(),
@@ -141,7 +144,7 @@ impl<'a> Lenders<'a> {
         }
 
         let creating = if is_own { Vec::new() } else { self.creators(root, secret) };
-        let merging = self.holders(&self.merging, secret).filter(|(_, it)| root.borrows_from(it));
+        let merging = self.holders(&self.merging, secret, Some(root)).filter(|(_, it)| root.borrows_from(it));
         let indices = [creating, merging.map(|(index, _)| index).collect()];
         let roots = self.roots;
         let supply = self.supplies.entry((secret, indices)).or_insert_with_key(|(_, [creating, merging])| {
@@ -161,8 +164,10 @@ impl<'a> Lenders<'a> {
 
     /// Returns the sorted indices of the other roots that may create `secret` for `root`.
     fn creators(&self, root: &Root, secret: &SecretName) -> Vec<usize> {
-        let holders =
-            || self.holders(&self.creating, secret).filter(|(_, it)| root.shares_name_with(it, secret));
+        let holders = || {
+            self.holders(&self.creating, secret, Some(root))
+                .filter(|(_, it)| root.shares_name_with(it, secret))
+        };
         let in_reach: Vec<_> = holders().filter(|(_, it)| root.borrows_from(it)).collect();
         let has_creator = || in_reach.iter().any(|(_, it)| !it.facts().own_makers(secret).is_empty());
         if !root.facts().is_declared(secret) || has_creator() {
@@ -180,7 +185,7 @@ impl<'a> Lenders<'a> {
 
     /// Returns the nearest root that creates `secret` out of the reach of `root`.
     fn creator_elsewhere(&self, root: &Root, secret: &SecretName) -> Option<Lender<'a>> {
-        let holders = self.holders(&self.creating, secret);
+        let holders = self.holders(&self.creating, secret, None);
         let mut others: Vec<_> =
             holders.filter(|(_, it)| root.shares_name_with(it, secret) && !root.borrows_from(it)).collect();
         others.sort_by_cached_key(|(_, holder)| std::cmp::Reverse(root.nearness(holder)));
@@ -212,15 +217,21 @@ impl<'a> Lenders<'a> {
         })
     }
 
-    /// Looks up `secret` in `index`, including the wildcard entries. Returns the matching roots with their indices.
+    /// Looks up `secret` in `index`, including the wildcard entries. Returns the matching roots with their indices. It may
+    /// leave out those that cannot share a cluster with `near`.
     fn holders(
         &self,
         index: &Index,
         secret: &SecretName,
+        near: Option<&Root>,
     ) -> impl Iterator<Item = (usize, &'a Root)> + use<'a> {
         let slots = [secret, &SecretName::new(&secret.namespace, ""), &SecretName::new("", &secret.name)];
-        let mut numbers: Vec<_> =
-            slots.into_iter().filter_map(|slot| index.get(slot)).flatten().copied().collect();
+        let sets: Vec<_> = slots.into_iter().filter_map(|slot| index.get(slot)).collect();
+        let count = sets.iter().map(|set| set.len()).sum();
+        let mut numbers: Vec<_> = match near.and_then(|root| self.neighbours.of(root, count)) {
+            Some(few) => few.into_iter().filter(|it| sets.iter().any(|set| set.contains(it))).collect(),
+            None => sets.into_iter().flatten().copied().collect(),
+        };
         numbers.sort_unstable();
         numbers.dedup();
         let roots = self.roots;

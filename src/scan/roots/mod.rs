@@ -15,6 +15,7 @@ mod destination;
 mod environment;
 mod inventory;
 mod issuers;
+mod neighbours;
 mod per_cluster;
 pub(super) mod possible;
 mod presence;
