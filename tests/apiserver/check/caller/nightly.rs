@@ -72,7 +72,7 @@ fn advice_fits_a_delivered_secret_and_a_deletion_without_a_controller() {
 
     let remedy = status("sctr/web")["results"][0]["problems"][0]["remedy"].to_string();
     assert!(remedy.contains("undoes edits"), "{remedy}");
-    assert!(remedy.contains("edit sctr web"), "{remedy}");
+    assert!(remedy.contains("add the key to spec.delivery.keys"), "{remedy}");
     assert_eq!(status("pgt/web")["results"][0]["problems"], json!([]));
     cluster().kubectl(&["delete", "pgt/web", "-n", namespace, "--wait=false"]).success();
     let problem = status("pgt/web")["results"][0]["problems"][0].to_string();
