@@ -110,7 +110,8 @@ mod nightly {
         }
 
         let frozen = Frozen::new(&dead);
-        wire.delay(Duration::from_millis(300));
+        // A query consists of five messages, and the seven queries of an inspection must end within ten seconds.
+        wire.delay(Duration::from_millis(200));
         for number in 0..5 {
             world.lab.create(TENANT, &format!("dead{number}"), &on("dead"));
             world.lab.create(TENANT, &format!("slow{number}"), &on("slow"));
