@@ -131,6 +131,7 @@ fn a_connect_role_that_cannot_be_admitted_gets_a_note_and_tenants_stay_ready() {
 fn a_former_connect_role_loses_connect_but_a_grant_by_hand_stays() {
     let world = &World::new("former-connect-role");
     let set_role = |role: Option<&str>| world.patch_spec(INSTANCE, "main", &json!({"connectRole": role}));
+    world.restrict_public_schema();
     world.sql("postgres", "CREATE ROLE first; CREATE ROLE second; CREATE ROLE friend");
     set_role(Some("first"));
     world.lab.until_idle();
@@ -160,6 +161,7 @@ fn a_former_connect_role_loses_connect_but_a_grant_by_hand_stays() {
 fn a_former_connect_role_loses_its_sessions_or_the_status_says_so() {
     on_each("former-sessions", |world| {
         let set_role = |role: &str| world.patch_spec(INSTANCE, "main", &json!({"connectRole": role}));
+        world.restrict_public_schema();
         world.sql("postgres", "CREATE ROLE first; CREATE ROLE second");
         set_role("first");
         world.tenant("shop", &new_database());
