@@ -163,7 +163,8 @@ fn a_released_import_is_reported_as_retained() {
 
     lab.bound_tenant_for("shop", "legacy");
     lab.delete_and_wait(TENANT, "shop");
-    lab.until_reason(DATABASE, "legacy", "Released");
+    let released = message(&lab.until_reason(DATABASE, "legacy", "Released"));
+    assert!(released.contains("password may still work, unless it has been changed"), "{released}");
     lab.delete_and_wait(DATABASE, "legacy");
 
     let note = lab.until_cluster_event(|event| event["reason"] == "DatabaseRetained");

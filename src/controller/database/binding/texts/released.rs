@@ -39,7 +39,8 @@ pub(crate) fn released(
     let is_requested =
         !status.pending_requests.unanswered(&status.answered()).is_empty() || status.login_was_open;
     let (state, next_step) = if database.is_import() {
-        (kept("Its password still works until it is changed on the server."), reopen)
+        // Nothing tells whether the password has been changed since the release.
+        (kept("The former password may still work, unless it has been changed on the server."), reopen)
     } else if is_requested {
         (kept("A new password was requested."), String::new())
     } else if let Some(finding) = finding {
