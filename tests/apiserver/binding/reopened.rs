@@ -137,34 +137,6 @@ fn one_of_many_concurrent_reopens_succeeds() {
 
 #[test]
 #[ignore = "slow"]
-fn many_released_databases_are_not_polled() {
-    const COUNT: usize = 25;
-    let lab = Arc::new(Lab::running("many-released"));
-    let name = |number: usize| format!("shop{number}");
-    for number in 0..COUNT {
-        lab.tenant(&name(number));
-    }
-
-    for number in 0..COUNT {
-        lab.until_bound(&name(number));
-        lab.delete(TENANT, &name(number));
-    }
-    wait_until("all are Released", || {
-        let databases = lab.all(DATABASE);
-        databases.iter().all(|database| database["status"]["phase"] == "Released")
-    });
-    lab.assert_invariants();
-    lab.until_at_rest();
-
-    let before = (lab.proxy.reads(), lab.proxy.writes().len());
-    std::thread::sleep(std::time::Duration::from_secs(10));
-    assert_eq!((lab.proxy.reads(), lab.proxy.writes().len()), before, "they cost neither a read nor a write");
-    assert_eq!(lab.all(DATABASE).len(), COUNT);
-    lab.assert_invariants();
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_database_is_not_reopened_before_its_release_is_recorded() {
     let (lab, first) = lab_with_bound_orders("reopen-early");
 
@@ -204,4 +176,40 @@ fn invalid_namespace_in_record_does_not_block_reopening() {
     lab.reopen("orders", &first).unwrap();
     lab.start();
     lab.until_reason(DATABASE, "orders", "Available");
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn many_released_databases_are_not_polled() {
+        const COUNT: usize = 25;
+        let lab = Arc::new(Lab::running("many-released"));
+        let name = |number: usize| format!("shop{number}");
+        for number in 0..COUNT {
+            lab.tenant(&name(number));
+        }
+
+        for number in 0..COUNT {
+            lab.until_bound(&name(number));
+            lab.delete(TENANT, &name(number));
+        }
+        wait_until("all are Released", || {
+            let databases = lab.all(DATABASE);
+            databases.iter().all(|database| database["status"]["phase"] == "Released")
+        });
+        lab.assert_invariants();
+        lab.until_at_rest();
+
+        let before = (lab.proxy.reads(), lab.proxy.writes().len());
+        std::thread::sleep(std::time::Duration::from_secs(10));
+        assert_eq!(
+            (lab.proxy.reads(), lab.proxy.writes().len()),
+            before,
+            "they cost neither a read nor a write"
+        );
+        assert_eq!(lab.all(DATABASE).len(), COUNT);
+        lab.assert_invariants();
+    }
 }

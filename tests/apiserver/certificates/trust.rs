@@ -42,25 +42,6 @@ fn until_logged(setup: &CertificateSetup, text: &str) {
     wait_until(text, || setup.log("webhook").contains(text));
 }
 
-#[test]
-#[ignore = "slow"]
-fn the_metric_follows_the_registered_bundle() {
-    let setup = CertificateSetup::new();
-    let (ours, other) = (authority(), authority());
-    setup.put_pair(&good(&ours));
-    setup.start_webhook(&[]);
-    setup.until_ready();
-    until_trust_is(&setup, "unregistered");
-    setup.apply_configuration();
-    until_trust_is(&setup, "untrusted");
-    let (ours, other) = (ours.cert_pem(), other.cert_pem());
-    bundles(&setup, [&ours, &format!("{other}{ours}"), &ours]);
-    until_trust_is(&setup, "trusted");
-    bundles(&setup, [&ours, &ours, &other]);
-    until_trust_is(&setup, "untrusted");
-    until_logged(&setup, "does not trust the certificate in use");
-}
-
 /// This test temporarily revokes a permission on the shared control plane. That is safe because the certificate tests run
 /// serially.
 #[test]
@@ -96,4 +77,27 @@ fn a_webhook_that_may_not_read_the_configuration_is_ready_and_says_so() {
     // Restore the permission. The webhook must recover without a restart.
     setup.cluster.kubectl(&["apply", "-k", &shipped("rbac")]).success();
     until_trust_is(&setup, "untrusted");
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_metric_follows_the_registered_bundle() {
+        let setup = CertificateSetup::new();
+        let (ours, other) = (authority(), authority());
+        setup.put_pair(&good(&ours));
+        setup.start_webhook(&[]);
+        setup.until_ready();
+        until_trust_is(&setup, "unregistered");
+        setup.apply_configuration();
+        until_trust_is(&setup, "untrusted");
+        let (ours, other) = (ours.cert_pem(), other.cert_pem());
+        bundles(&setup, [&ours, &format!("{other}{ours}"), &ours]);
+        until_trust_is(&setup, "trusted");
+        bundles(&setup, [&ours, &ours, &other]);
+        until_trust_is(&setup, "untrusted");
+        until_logged(&setup, "does not trust the certificate in use");
+    }
 }

@@ -155,33 +155,6 @@ async fn a_client_works_on_the_runtime_of_its_test() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn taken_port_is_retried_and_components_restart_with_their_data() {
-    make_room();
-    let scratch = Processes::new().unwrap();
-    let mut binaries = binaries();
-    let etcd = scratch.folder().join("etcd-that-fails-once");
-    let text = "mkdir \"$0.tried\" 2>/dev/null && echo 'listen tcp 127.0.0.1:1: bind: address already in use' && exit 1";
-    binaries.etcd = script(&etcd, &format!("{text}\nexec '{}' \"$@\"", binaries.etcd.display()));
-
-    let cluster = ControlPlane::start(&binaries, &[]).unwrap();
-    assert!(std::fs::exists(etcd.with_extension("tried")).unwrap(), "nothing failed");
-    cluster.kubectl(&["create", "configmap", "kept"], None).unwrap().success();
-
-    for part in [KUBE_APISERVER, ETCD] {
-        cluster.processes().stop(part, Signal::TERM, Duration::from_secs(1)).unwrap();
-    }
-    for part in [ETCD, KUBE_APISERVER] {
-        cluster.processes().start_again(part).unwrap();
-    }
-    cluster.wait_until_ready().unwrap();
-    cluster.kubectl(&["get", "configmap", "kept"], None).unwrap().success();
-
-    let error = cluster.processes().start_again("stranger").unwrap_err();
-    assert_eq!(error.to_string(), "stranger was never started");
-}
-
-#[test]
 fn startup_failure_shows_the_last_log_lines() {
     let cluster = cluster();
     let broken = script(&cluster.folder().join("broken"), "echo 'no such flag' >&2; exit 3");
@@ -208,5 +181,36 @@ fn nothing_listens_beyond_loopback() {
             addresses.iter().all(std::net::IpAddr::is_loopback),
             "process {part} listens on {addresses:?}"
         );
+    }
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn taken_port_is_retried_and_components_restart_with_their_data() {
+        make_room();
+        let scratch = Processes::new().unwrap();
+        let mut binaries = binaries();
+        let etcd = scratch.folder().join("etcd-that-fails-once");
+        let text = "mkdir \"$0.tried\" 2>/dev/null && echo 'listen tcp 127.0.0.1:1: bind: address already in use' && exit 1";
+        binaries.etcd = script(&etcd, &format!("{text}\nexec '{}' \"$@\"", binaries.etcd.display()));
+
+        let cluster = ControlPlane::start(&binaries, &[]).unwrap();
+        assert!(std::fs::exists(etcd.with_extension("tried")).unwrap(), "nothing failed");
+        cluster.kubectl(&["create", "configmap", "kept"], None).unwrap().success();
+
+        for part in [KUBE_APISERVER, ETCD] {
+            cluster.processes().stop(part, Signal::TERM, Duration::from_secs(1)).unwrap();
+        }
+        for part in [ETCD, KUBE_APISERVER] {
+            cluster.processes().start_again(part).unwrap();
+        }
+        cluster.wait_until_ready().unwrap();
+        cluster.kubectl(&["get", "configmap", "kept"], None).unwrap().success();
+
+        let error = cluster.processes().start_again("stranger").unwrap_err();
+        assert_eq!(error.to_string(), "stranger was never started");
     }
 }

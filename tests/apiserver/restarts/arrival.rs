@@ -59,38 +59,6 @@ fn an_ignored_key_restarts_nothing_and_its_edit_cancels_nothing() {
 
 #[test]
 #[ignore = "slow"]
-fn a_changed_secret_costs_one_read_of_each_object_and_one_write() {
-    let app = Application::without_restart_on_change();
-    app.kubectl("scale deployment/web --replicas=0").success();
-    wait_until("the old Pod is gone", || app.cluster.list("pods", &app.namespace).is_empty());
-    app.change_contract(&json!({"rotation": {"ignoreKeys": ["HASH"]}}));
-    let proxy = app.start_proxy();
-    // A fault that does nothing only counts the requests that it matches.
-    let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
-    let reads = proxy
-        .on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource().last() == Some(&"web"));
-    let controller = app.start_controller_via(&proxy, &app.flags());
-    // The first list of each watch enqueues the contract, which must not be counted below.
-    controller.ready();
-    let contract = app.until_pods_current("True", "AllPodsCurrent");
-    assert!(
-        contract["status"]["conditions"].to_string().contains(r#"Deployment \"web\" has no Pods"#),
-        "{contract}"
-    );
-    app.touch_secret("1");
-
-    let writes = || proxy.requests().iter().filter(|write| write.target.contains("secretcontracts")).count();
-    let requests = || [proxy.hits(reads), proxy.hits(lists), writes()];
-    // Expected: [reads of the contract, Secret and Deployment, lists of Pods, status writes].
-    for (key, expected) in [("password", [3, 1, 1]), ("HASH", [3, 0, 1])] {
-        let before = requests();
-        app.write(&json!({"stringData": {key: "second"}}));
-        assert_eq!(requests(), [0, 1, 2].map(|kind| before[kind] + expected[kind]), "{key}");
-    }
-}
-
-#[test]
-#[ignore = "slow"]
 fn pods_stay_outdated_while_a_new_stateful_set_adopts_them() {
     let app = Application::without_restart_on_change();
     let labels = json!({"app": "ledger"});
@@ -146,4 +114,43 @@ fn a_restart_that_an_older_covenant_has_left_blocked_still_happens() {
     assert_eq!(status["workloads"][0]["reason"], "RestartBlocked");
     app.change_contract(&json!({"requiredKeys": [{"name": "proxy", "nonEmpty": false}]}));
     app.finish_restart(2);
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_changed_secret_costs_one_read_of_each_object_and_one_write() {
+        let app = Application::without_restart_on_change();
+        app.kubectl("scale deployment/web --replicas=0").success();
+        wait_until("the old Pod is gone", || app.cluster.list("pods", &app.namespace).is_empty());
+        app.change_contract(&json!({"rotation": {"ignoreKeys": ["HASH"]}}));
+        let proxy = app.start_proxy();
+        // A fault that does nothing only counts the requests that it matches.
+        let lists =
+            proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
+        let reads = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| {
+            read.resource().last() == Some(&"web")
+        });
+        let controller = app.start_controller_via(&proxy, &app.flags());
+        // The first list of each watch enqueues the contract, which must not be counted below.
+        controller.ready();
+        let contract = app.until_pods_current("True", "AllPodsCurrent");
+        assert!(
+            contract["status"]["conditions"].to_string().contains(r#"Deployment \"web\" has no Pods"#),
+            "{contract}"
+        );
+        app.touch_secret("1");
+
+        let writes =
+            || proxy.requests().iter().filter(|write| write.target.contains("secretcontracts")).count();
+        let requests = || [proxy.hits(reads), proxy.hits(lists), writes()];
+        // Expected: [reads of the contract, Secret and Deployment, lists of Pods, status writes].
+        for (key, expected) in [("password", [3, 1, 1]), ("HASH", [3, 0, 1])] {
+            let before = requests();
+            app.write(&json!({"stringData": {key: "second"}}));
+            assert_eq!(requests(), [0, 1, 2].map(|kind| before[kind] + expected[kind]), "{key}");
+        }
+    }
 }

@@ -231,42 +231,6 @@ fn a_revocation_does_not_wait_for_the_restart_of_a_later_workload() {
 
 #[test]
 #[ignore = "slow"]
-fn a_pod_on_a_dead_node_is_named_and_blocks_only_a_recreate_restart() {
-    let [rolling, recreating] = [(); 2].map(|()| Application::with_restart_on_change());
-    recreating.use_recreate();
-    // Both wait for the same minute.
-    let lost = [&rolling, &recreating].map(|app| {
-        app.allow_restarts();
-        let controller = app.start_controller(&app.flags_with_long_delay());
-        app.write(&json!({"stringData": {"password": "second"}}));
-        next_second();
-        let pod = app.lose_node();
-        app.start_pod(&next_second());
-        (pod, controller)
-    });
-    for (app, (pod, _)) in [&rolling, &recreating].into_iter().zip(&lost) {
-        app.until_pods_current("False", "RestartBlocked");
-        let report = unwrapped(&app.status(&[]).out);
-        assert!(report.contains(&format!("Pod \"{pod}\" {OVERDUE}")), "{report}");
-        assert!(!report.contains("rollout"), "{report}");
-        assert!(!report.contains("delete"), "{report}");
-    }
-
-    rolling.revoke();
-    rolling.until_generation(2);
-    rolling.remove_node(&lost[0].0);
-
-    recreating.revoke();
-    let blocked = recreating.until_message("Recreate, a restart would start no new Pod");
-    assert!(blocked["message"].to_string().contains(&lost[1].0), "{blocked}");
-    assert_eq!((&blocked["reason"], recreating.generation()), (&json!("RestartBlocked"), json!(2)));
-    recreating.remove_node(&lost[1].0);
-    recreating.touch_secret("1");
-    recreating.until_generation(3);
-}
-
-#[test]
-#[ignore = "slow"]
 fn the_pods_of_an_incomplete_rollout_are_not_listed_again_while_no_restart_waits() {
     let app = Application::with_ledger();
     let proxy = app.start_proxy();
@@ -285,4 +249,44 @@ fn the_pods_of_an_incomplete_rollout_are_not_listed_again_while_no_restart_waits
     let before = proxy.hits(lists);
     app.touch_secret("1");
     assert_eq!(proxy.hits(lists), before);
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_pod_on_a_dead_node_is_named_and_blocks_only_a_recreate_restart() {
+        let [rolling, recreating] = [(); 2].map(|()| Application::with_restart_on_change());
+        recreating.use_recreate();
+        // Both wait for the same minute.
+        let lost = [&rolling, &recreating].map(|app| {
+            app.allow_restarts();
+            let controller = app.start_controller(&app.flags_with_long_delay());
+            app.write(&json!({"stringData": {"password": "second"}}));
+            next_second();
+            let pod = app.lose_node();
+            app.start_pod(&next_second());
+            (pod, controller)
+        });
+        for (app, (pod, _)) in [&rolling, &recreating].into_iter().zip(&lost) {
+            app.until_pods_current("False", "RestartBlocked");
+            let report = unwrapped(&app.status(&[]).out);
+            assert!(report.contains(&format!("Pod \"{pod}\" {OVERDUE}")), "{report}");
+            assert!(!report.contains("rollout"), "{report}");
+            assert!(!report.contains("delete"), "{report}");
+        }
+
+        rolling.revoke();
+        rolling.until_generation(2);
+        rolling.remove_node(&lost[0].0);
+
+        recreating.revoke();
+        let blocked = recreating.until_message("Recreate, a restart would start no new Pod");
+        assert!(blocked["message"].to_string().contains(&lost[1].0), "{blocked}");
+        assert_eq!((&blocked["reason"], recreating.generation()), (&json!("RestartBlocked"), json!(2)));
+        recreating.remove_node(&lost[1].0);
+        recreating.touch_secret("1");
+        recreating.until_generation(3);
+    }
 }

@@ -41,32 +41,36 @@ fn a_database_is_repaired_released_and_abandoned_by_its_messages() {
     assert_eq!(world.databases_and_roles("shop"), (1, 1));
 }
 
-#[test]
-#[ignore = "slow"]
-fn the_statements_for_an_instance_and_a_reader_remove_their_causes() {
-    // PostgreSQL 14 records no collation version for a database.
-    let world = World::builder("notes").major(18).inspected_often().start();
-    let lab = &world.lab;
-    let owner = world.tenant("shop", &new_database());
-    let follow_note = |part: &str| {
-        world.follow_sql("postgres", &world.until_message(INSTANCE, "main", part), part);
-        lab.until(INSTANCE, "main", "without the note", |instance| !message(instance).contains(part));
-    };
+mod nightly {
+    use super::*;
 
-    world.sql("postgres", "REVOKE shop FROM administrator CASCADE");
-    follow_note("WITH ADMIN OPTION");
+    #[test]
+    #[ignore = "slow"]
+    fn the_statements_for_an_instance_and_a_reader_remove_their_causes() {
+        // PostgreSQL 14 records no collation version for a database.
+        let world = World::builder("notes").major(18).inspected_often().start();
+        let lab = &world.lab;
+        let owner = world.tenant("shop", &new_database());
+        let follow_note = |part: &str| {
+            world.follow_sql("postgres", &world.until_message(INSTANCE, "main", part), part);
+            lab.until(INSTANCE, "main", "without the note", |instance| !message(instance).contains(part));
+        };
 
-    // The locale C has no version, so this uses the built-in provider.
-    world.sql(
-        "postgres",
-        "UPDATE pg_database SET datlocprovider = 'b', datlocale = 'C', datcollversion = '0' WHERE datname = 'template1'",
-    );
-    follow_note("REFRESH COLLATION VERSION");
+        world.sql("postgres", "REVOKE shop FROM administrator CASCADE");
+        follow_note("WITH ADMIN OPTION");
 
-    lab.create(TENANT, "reports", &guest_of("shop"));
-    let refused = world.until_message(TENANT, "reports", "GRANT CONNECT");
-    world.sql_as(&owner, harness::advice::sql(&refused, "GRANT CONNECT"));
-    lab.until_reason(TENANT, "reports", "Ready");
-    assert!(world.logs_in(&world.secret("reports")));
-    world.rotate_through_database("shop", "1");
+        // The locale C has no version, so this uses the built-in provider.
+        world.sql(
+            "postgres",
+            "UPDATE pg_database SET datlocprovider = 'b', datlocale = 'C', datcollversion = '0' WHERE datname = 'template1'",
+        );
+        follow_note("REFRESH COLLATION VERSION");
+
+        lab.create(TENANT, "reports", &guest_of("shop"));
+        let refused = world.until_message(TENANT, "reports", "GRANT CONNECT");
+        world.sql_as(&owner, harness::advice::sql(&refused, "GRANT CONNECT"));
+        lab.until_reason(TENANT, "reports", "Ready");
+        assert!(world.logs_in(&world.secret("reports")));
+        world.rotate_through_database("shop", "1");
+    }
 }

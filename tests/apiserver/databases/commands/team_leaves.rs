@@ -126,49 +126,55 @@ fn a_team_that_leaves_keeps_no_login_and_only_its_guests_lose_access() {
     assert_eq!(world.databases_and_roles("earlier"), (0, 0));
 }
 
-#[test]
-#[ignore = "slow"]
-fn the_audit_answers_for_30_namespaces() {
-    let world = World::new("audit");
-    let (cluster, own) = (world.lab.cluster(), &world.lab.namespace);
-    let database = world.provision_database("orders");
-    import(&world);
-    world.tenant("legacy", &json!({"databaseRef": {"name": "old"}}));
-    for number in 0..30 {
-        let namespace = cluster.create_namespace(&format!("team-{number}"));
-        let metadata = |name: &str| json!({"name": name, "namespace": namespace});
-        for name in ["used", "spare"] {
-            cluster.create(&json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata(name),
-                "type": "kubernetes.io/dockerconfigjson", "stringData": {".dockerconfigjson": "{}"}}));
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_audit_answers_for_30_namespaces() {
+        let world = World::new("audit");
+        let (cluster, own) = (world.lab.cluster(), &world.lab.namespace);
+        let database = world.provision_database("orders");
+        import(&world);
+        world.tenant("legacy", &json!({"databaseRef": {"name": "old"}}));
+        for number in 0..30 {
+            let namespace = cluster.create_namespace(&format!("team-{number}"));
+            let metadata = |name: &str| json!({"name": name, "namespace": namespace});
+            for name in ["used", "spare"] {
+                cluster.create(&json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata(name),
+                    "type": "kubernetes.io/dockerconfigjson", "stringData": {".dockerconfigjson": "{}"}}));
+            }
+            cluster
+                .create(&json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata("web"),
+                "imagePullSecrets": [{"name": "used"}]}));
+            if number < 10 {
+                cluster
+                    .create(&json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
+                    "metadata": metadata("web"), "spec": {"secretRef": {"name": "used"}}}));
+            }
         }
-        cluster.create(&json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata("web"),
-            "imagePullSecrets": [{"name": "used"}]}));
-        if number < 10 {
-            cluster.create(&json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
-                "metadata": metadata("web"), "spec": {"secretRef": {"name": "used"}}}));
-        }
+
+        let commands: String = blocks(AUDIT).into_iter().map(|(_, text)| text).collect();
+        let printed = paste(&world, &commands);
+
+        printed.assert_prints("PASSWORD-AGE").assert_prints(&format!("{own}/orders"));
+        printed.assert_stdout_lacks(world.secret("orders")["password"].as_str().unwrap());
+        let file = |name: &str| -> Value {
+            serde_json::from_slice(&std::fs::read(cluster.folder().join(name)).unwrap()).unwrap()
+        };
+        let (databases, secrets) = (file("databases.json"), file("secrets.json"));
+        let all = |list: &Value, name: &str| -> Vec<Value> {
+            list.as_array().unwrap().iter().filter(|it| it["name"] == name).cloned().collect()
+        };
+        let used = all(&secrets["secrets"], "used");
+        assert_eq!(used.iter().filter(|it| it["contracts"] == json!(["web"])).count(), 10, "{printed}");
+        assert_eq!(used.iter().filter(|it| it["contracts"] == json!([])).count(), 20);
+        assert_eq!(all(&secrets["unreferenced"], "spare").len(), 30);
+
+        // Both reports give the same time, and neither gives one for an import.
+        let time = &all(&databases["results"], &database)[0]["details"]["passwordTime"];
+        assert!(time.is_string());
+        assert_eq!(all(&secrets["unreferenced"], "main-orders-postgresql")[0]["rotatedAt"], *time);
+        assert!(all(&secrets["unreferenced"], "main-legacy-postgresql")[0]["rotatedAt"].is_null());
     }
-
-    let commands: String = blocks(AUDIT).into_iter().map(|(_, text)| text).collect();
-    let printed = paste(&world, &commands);
-
-    printed.assert_prints("PASSWORD-AGE").assert_prints(&format!("{own}/orders"));
-    printed.assert_stdout_lacks(world.secret("orders")["password"].as_str().unwrap());
-    let file = |name: &str| -> Value {
-        serde_json::from_slice(&std::fs::read(cluster.folder().join(name)).unwrap()).unwrap()
-    };
-    let (databases, secrets) = (file("databases.json"), file("secrets.json"));
-    let all = |list: &Value, name: &str| -> Vec<Value> {
-        list.as_array().unwrap().iter().filter(|it| it["name"] == name).cloned().collect()
-    };
-    let used = all(&secrets["secrets"], "used");
-    assert_eq!(used.iter().filter(|it| it["contracts"] == json!(["web"])).count(), 10, "{printed}");
-    assert_eq!(used.iter().filter(|it| it["contracts"] == json!([])).count(), 20);
-    assert_eq!(all(&secrets["unreferenced"], "spare").len(), 30);
-
-    // Both reports give the same time, and neither gives one for an import.
-    let time = &all(&databases["results"], &database)[0]["details"]["passwordTime"];
-    assert!(time.is_string());
-    assert_eq!(all(&secrets["unreferenced"], "main-orders-postgresql")[0]["rotatedAt"], *time);
-    assert!(all(&secrets["unreferenced"], "main-legacy-postgresql")[0]["rotatedAt"].is_null());
 }

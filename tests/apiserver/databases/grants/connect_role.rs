@@ -77,57 +77,6 @@ fn postgres_exporter_discovers_old_and_new_databases() {
 
 #[test]
 #[ignore = "slow"]
-fn a_connect_role_that_cannot_be_admitted_gets_a_note_and_tenants_stay_ready() {
-    const ODD: &str = "a\"; b";
-    let world = &World::builder("connect-role").major(majors()[0]).inspected_often().start();
-    let set_role = |role: &str| world.lab.patch(INSTANCE, "main", &json!({"spec": {"connectRole": role}}));
-    let (owner, reader) = owner_and_reader(world);
-    assert!(set_role("public").is_err());
-    assert!(set_role("PUBLIC").is_err());
-    // The admin role, a group of guests and a Tenant's role cannot be the connect role.
-    for role in ["administrator", "orders-readers", "orders"] {
-        set_role(role).unwrap();
-        world.until_message(INSTANCE, "main", &format!("spec.connectRole {role:?} is ignored"));
-    }
-    world.tenant("open", &new_database());
-    assert!(!may_connect(world, "orders", "open"));
-    set_role(ODD).unwrap();
-    world.until_message(INSTANCE, "main", "does not exist");
-    world.tenant("busy", &new_database());
-
-    // One obstacle each: everyone may create objects in `open`, the owner of `busy` cannot log in, and `orders` is locked.
-    world.sql("open", "GRANT CREATE ON SCHEMA public TO PUBLIC; ALTER ROLE busy CONNECTION LIMIT 0");
-    world.sql("postgres", "ALTER DATABASE busy SET default_transaction_read_only = on");
-    let lock = world.open_session(&owner, "orders", "BEGIN; ALTER DATABASE orders CONNECTION LIMIT 50");
-    world.sql("postgres", r#"CREATE ROLE "a""; b" ROLE reports"#);
-    let [note, ..] = ["open", "busy", "orders"].map(|tenant| {
-        let note = world.until_message(TENANT, tenant, "has no CONNECT yet");
-        assert_eq!(ready_reason(&world.lab.get(TENANT, tenant)), "Ready");
-        assert!(!may_connect(world, ODD, tenant));
-        note
-    });
-    drop(lock);
-    world.follow_sql("open", &note, "ALTER SCHEMA");
-    world.sql("postgres", "ALTER ROLE busy CONNECTION LIMIT -1");
-    for database in ["open", "busy", "orders"] {
-        until_connects(world, ODD, database);
-    }
-
-    // A former guest that is a member of the connect role can still connect, and the status must say so.
-    set_grants(world, &[]);
-    let message = until_state(world, "reports", "Ending", "AccessRemains");
-    assert!(message.contains(r#"as a member of "a""; b""#), "{message}");
-    assert!(world.logs_in(&reader));
-    assert!(!may_run(world, &reader, READ));
-    world.sql("postgres", r#"REVOKE "a""; b" FROM reports"#);
-    world.patch_spec(INSTANCE, "main", &json!({"connectRole": null}));
-    recheck(world);
-    until_ended(world, "reports", &reader);
-    wait_until("CONNECT is revoked", || !may_connect(world, ODD, "orders"));
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_former_connect_role_loses_connect_but_a_grant_by_hand_stays() {
     let world = &World::new("former-connect-role");
     let set_role = |role: Option<&str>| world.patch_spec(INSTANCE, "main", &json!({"connectRole": role}));
@@ -186,4 +135,60 @@ fn a_former_connect_role_loses_its_sessions_or_the_status_says_so() {
         until_connects(world, "second", "shop");
         wait_until("one session has ended", || world.sql("postgres", connected) == "friend staying");
     });
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_connect_role_that_cannot_be_admitted_gets_a_note_and_tenants_stay_ready() {
+        const ODD: &str = "a\"; b";
+        let world = &World::builder("connect-role").major(majors()[0]).inspected_often().start();
+        let set_role =
+            |role: &str| world.lab.patch(INSTANCE, "main", &json!({"spec": {"connectRole": role}}));
+        let (owner, reader) = owner_and_reader(world);
+        assert!(set_role("public").is_err());
+        assert!(set_role("PUBLIC").is_err());
+        // The admin role, a group of guests and a Tenant's role cannot be the connect role.
+        for role in ["administrator", "orders-readers", "orders"] {
+            set_role(role).unwrap();
+            world.until_message(INSTANCE, "main", &format!("spec.connectRole {role:?} is ignored"));
+        }
+        world.tenant("open", &new_database());
+        assert!(!may_connect(world, "orders", "open"));
+        set_role(ODD).unwrap();
+        world.until_message(INSTANCE, "main", "does not exist");
+        world.tenant("busy", &new_database());
+
+        // One obstacle each: everyone may create objects in `open`, the owner of `busy` cannot log in, and `orders` is locked.
+        world.sql("open", "GRANT CREATE ON SCHEMA public TO PUBLIC; ALTER ROLE busy CONNECTION LIMIT 0");
+        world.sql("postgres", "ALTER DATABASE busy SET default_transaction_read_only = on");
+        let lock = world.open_session(&owner, "orders", "BEGIN; ALTER DATABASE orders CONNECTION LIMIT 50");
+        world.sql("postgres", r#"CREATE ROLE "a""; b" ROLE reports"#);
+        let [note, ..] = ["open", "busy", "orders"].map(|tenant| {
+            let note = world.until_message(TENANT, tenant, "has no CONNECT yet");
+            assert_eq!(ready_reason(&world.lab.get(TENANT, tenant)), "Ready");
+            assert!(!may_connect(world, ODD, tenant));
+            note
+        });
+        drop(lock);
+        world.follow_sql("open", &note, "ALTER SCHEMA");
+        world.sql("postgres", "ALTER ROLE busy CONNECTION LIMIT -1");
+        for database in ["open", "busy", "orders"] {
+            until_connects(world, ODD, database);
+        }
+
+        // A former guest that is a member of the connect role can still connect, and the status must say so.
+        set_grants(world, &[]);
+        let message = until_state(world, "reports", "Ending", "AccessRemains");
+        assert!(message.contains(r#"as a member of "a""; b""#), "{message}");
+        assert!(world.logs_in(&reader));
+        assert!(!may_run(world, &reader, READ));
+        world.sql("postgres", r#"REVOKE "a""; b" FROM reports"#);
+        world.patch_spec(INSTANCE, "main", &json!({"connectRole": null}));
+        recheck(world);
+        until_ended(world, "reports", &reader);
+        wait_until("CONNECT is revoked", || !may_connect(world, ODD, "orders"));
+    }
 }

@@ -42,39 +42,44 @@ fn a_leaving_guest_loses_only_the_session_that_holds_the_lock() {
     }
 }
 
-#[test]
-#[ignore = "slow"]
-fn any_other_transaction_in_the_way_is_named_and_left_alone() {
-    let world = &World::builder("grant-lock-other")
-        .settings("max_prepared_transactions = 1")
-        .without_instance()
-        .start();
-    world.instance("main", &world.server);
-    let (owner, reader) = owner_and_reader(world);
-    let until_named = |holder: &str| {
-        until_entry(world, "reports", holder, |entry| {
-            entry["state"] == "Ending" && entry["message"].as_str().is_some_and(|text| text.contains(holder))
-        });
-    };
-    let _older = world.open_session(&reader, "reports", "BEGIN; CREATE TEMPORARY TABLE scratch ()");
-    let lock = world.open_session(&owner, "orders", &format!("BEGIN; {LOCK}"));
-    let pid = "SELECT pid FROM pg_stat_activity WHERE usename = 'orders' AND backend_xid IS NOT NULL";
-    let pid = world.sql("postgres", pid);
-    set_grants(world, &[]);
-    until_named(&format!(r#"(PID {pid} of role "orders")"#));
-    assert_eq!(world.session_count(), "2");
+mod nightly {
+    use super::*;
 
-    world.kill();
-    // A REVOKE that waits for the lock outlives its client. It would succeed without the lock, and keep the reader out.
-    let own = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'covenant'";
-    wait_until("the controller's sessions have ended", || world.sql("postgres", own) == "0");
-    drop(lock);
-    world.sql_as(&reader, &format!("BEGIN; {LOCK}; PREPARE TRANSACTION 'held'"));
-    world.start();
-    let id = world.sql("postgres", "SELECT transaction FROM pg_prepared_xacts");
-    until_named(&format!(r#"(prepared transaction {id} of role "reports")"#));
-    world.sql("orders", "ROLLBACK PREPARED 'held'");
-    recheck(world);
-    until_ended(world, "reports", &reader);
-    assert_eq!(world.session_count(), "1");
+    #[test]
+    #[ignore = "slow"]
+    fn any_other_transaction_in_the_way_is_named_and_left_alone() {
+        let world = &World::builder("grant-lock-other")
+            .settings("max_prepared_transactions = 1")
+            .without_instance()
+            .start();
+        world.instance("main", &world.server);
+        let (owner, reader) = owner_and_reader(world);
+        let until_named = |holder: &str| {
+            until_entry(world, "reports", holder, |entry| {
+                entry["state"] == "Ending"
+                    && entry["message"].as_str().is_some_and(|text| text.contains(holder))
+            });
+        };
+        let _older = world.open_session(&reader, "reports", "BEGIN; CREATE TEMPORARY TABLE scratch ()");
+        let lock = world.open_session(&owner, "orders", &format!("BEGIN; {LOCK}"));
+        let pid = "SELECT pid FROM pg_stat_activity WHERE usename = 'orders' AND backend_xid IS NOT NULL";
+        let pid = world.sql("postgres", pid);
+        set_grants(world, &[]);
+        until_named(&format!(r#"(PID {pid} of role "orders")"#));
+        assert_eq!(world.session_count(), "2");
+
+        world.kill();
+        // A REVOKE that waits for the lock outlives its client. It would succeed without the lock, and keep the reader out.
+        let own = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'covenant'";
+        wait_until("the controller's sessions have ended", || world.sql("postgres", own) == "0");
+        drop(lock);
+        world.sql_as(&reader, &format!("BEGIN; {LOCK}; PREPARE TRANSACTION 'held'"));
+        world.start();
+        let id = world.sql("postgres", "SELECT transaction FROM pg_prepared_xacts");
+        until_named(&format!(r#"(prepared transaction {id} of role "reports")"#));
+        world.sql("orders", "ROLLBACK PREPARED 'held'");
+        recheck(world);
+        until_ended(world, "reports", &reader);
+        assert_eq!(world.session_count(), "1");
+    }
 }

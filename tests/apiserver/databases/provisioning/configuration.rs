@@ -69,41 +69,6 @@ fn a_wrong_instance_names_the_cause() {
 
 #[test]
 #[ignore = "slow"]
-fn a_server_that_cannot_be_used_says_why() {
-    let world = World::new("unfit");
-    let reload = "SELECT pg_reload_conf();";
-    for (wrong, right, reason, hint) in [
-        ("ALTER ROLE administrator NOCREATEDB NOCREATEROLE;", None, "RightsMissing", "CREATEDB CREATEROLE"),
-        (
-            "ALTER ROLE administrator SET default_transaction_read_only = on;",
-            Some("ALTER ROLE administrator RESET default_transaction_read_only;"),
-            "ServerReadOnly",
-            "is read-only",
-        ),
-        (
-            "ALTER ROLE administrator CONNECTION LIMIT 0;",
-            Some("ALTER ROLE administrator CONNECTION LIMIT -1;"),
-            "ServerUnreachable",
-            "Covenant needs three connections",
-        ),
-    ] {
-        world.sql("postgres", wrong);
-        // Restart the controller, so that it opens a new connection to which the role's changed settings apply.
-        world.restart_controllers();
-        let instance = world.lab.until_reason(INSTANCE, "main", reason);
-        assert!(message(&instance).contains(hint), "{}", message(&instance));
-
-        match right {
-            Some(statement) => world.sql("postgres", statement),
-            None => world.follow_sql("postgres", &message(&instance), hint),
-        };
-        world.sql("postgres", reload);
-        world.lab.until_reason(INSTANCE, "main", "Ready");
-    }
-}
-
-#[test]
-#[ignore = "slow"]
 fn foreign_secret_with_the_same_name_is_left_alone() {
     let world = World::new("taken");
     let namespace = world.lab.namespace.clone();
@@ -128,5 +93,49 @@ fn foreign_secret_with_the_same_name_is_left_alone() {
         harness::eventually("it is put back", || {
             world.find_secret("shop").filter(|secret| *secret == before)
         });
+    }
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_server_that_cannot_be_used_says_why() {
+        let world = World::new("unfit");
+        let reload = "SELECT pg_reload_conf();";
+        for (wrong, right, reason, hint) in [
+            (
+                "ALTER ROLE administrator NOCREATEDB NOCREATEROLE;",
+                None,
+                "RightsMissing",
+                "CREATEDB CREATEROLE",
+            ),
+            (
+                "ALTER ROLE administrator SET default_transaction_read_only = on;",
+                Some("ALTER ROLE administrator RESET default_transaction_read_only;"),
+                "ServerReadOnly",
+                "is read-only",
+            ),
+            (
+                "ALTER ROLE administrator CONNECTION LIMIT 0;",
+                Some("ALTER ROLE administrator CONNECTION LIMIT -1;"),
+                "ServerUnreachable",
+                "Covenant needs three connections",
+            ),
+        ] {
+            world.sql("postgres", wrong);
+            // Restart the controller, so that it opens a new connection to which the role's changed settings apply.
+            world.restart_controllers();
+            let instance = world.lab.until_reason(INSTANCE, "main", reason);
+            assert!(message(&instance).contains(hint), "{}", message(&instance));
+
+            match right {
+                Some(statement) => world.sql("postgres", statement),
+                None => world.follow_sql("postgres", &message(&instance), hint),
+            };
+            world.sql("postgres", reload);
+            world.lab.until_reason(INSTANCE, "main", "Ready");
+        }
     }
 }

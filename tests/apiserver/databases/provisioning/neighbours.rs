@@ -51,49 +51,6 @@ fn an_import_that_is_open_to_all_roles_has_a_note() {
     });
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_blocked_drop_names_the_prepared_transaction_or_the_slot() {
-    let settings = "wal_level = logical\nmax_prepared_transactions = 5";
-    let world = World::builder("blocked-drop").settings(settings).without_instance().start();
-    world.instance("main", &world.server);
-    world.tenant("cdc", &new_database());
-    world.sql(
-        "cdc",
-        "SELECT pg_create_logical_replication_slot('reader', 'pgoutput'); CREATE PUBLICATION everything",
-    );
-    let mut reader = Command::new(world.server.programs().join("pg_recvlogical"));
-    reader.args([
-        "-h127.0.0.1",
-        &format!("-p{}", world.server.port),
-        "-Upostgres",
-        "-dcdc",
-        "-Sreader",
-        "--start",
-    ]);
-    reader.args(["--no-loop", "-f-", "-oproto_version=1", "-opublication_names=everything"]);
-    // The changes that it prints are binary, and would end up in the log of the test run.
-    reader.stdout(std::process::Stdio::null());
-    let mut reader = reader.env("PGPASSWORD", &world.server.superuser_password).spawn().unwrap();
-    wait_until("the slot is read", || {
-        world.sql("postgres", "SELECT active FROM pg_replication_slots") == "t"
-    });
-    let database = world.drop_tenant("cdc");
-    world.until_message(DATABASE, &database, "stop the consumer of the replication slot 'reader'");
-    reader.kill().unwrap();
-    reader.wait().unwrap();
-    world.lab.until_gone(DATABASE, &database);
-
-    world.sql_as(
-        &world.tenant("xa", &new_database()),
-        "BEGIN; CREATE TABLE t (); PREPARE TRANSACTION 'it''s left'",
-    );
-    let (database, rollback) = (world.drop_tenant("xa"), "ROLLBACK PREPARED 'it''s left'");
-    world.until_message(DATABASE, &database, rollback);
-    world.sql("xa", rollback);
-    world.lab.until_gone(DATABASE, &database);
-}
-
 mod nightly {
     use super::*;
 
@@ -114,5 +71,48 @@ mod nightly {
             )
         );
         world.lab.until_reason(TENANT, "shop", "Ready");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_blocked_drop_names_the_prepared_transaction_or_the_slot() {
+        let settings = "wal_level = logical\nmax_prepared_transactions = 5";
+        let world = World::builder("blocked-drop").settings(settings).without_instance().start();
+        world.instance("main", &world.server);
+        world.tenant("cdc", &new_database());
+        world.sql(
+            "cdc",
+            "SELECT pg_create_logical_replication_slot('reader', 'pgoutput'); CREATE PUBLICATION everything",
+        );
+        let mut reader = Command::new(world.server.programs().join("pg_recvlogical"));
+        reader.args([
+            "-h127.0.0.1",
+            &format!("-p{}", world.server.port),
+            "-Upostgres",
+            "-dcdc",
+            "-Sreader",
+            "--start",
+        ]);
+        reader.args(["--no-loop", "-f-", "-oproto_version=1", "-opublication_names=everything"]);
+        // The changes that it prints are binary, and would end up in the log of the test run.
+        reader.stdout(std::process::Stdio::null());
+        let mut reader = reader.env("PGPASSWORD", &world.server.superuser_password).spawn().unwrap();
+        wait_until("the slot is read", || {
+            world.sql("postgres", "SELECT active FROM pg_replication_slots") == "t"
+        });
+        let database = world.drop_tenant("cdc");
+        world.until_message(DATABASE, &database, "stop the consumer of the replication slot 'reader'");
+        reader.kill().unwrap();
+        reader.wait().unwrap();
+        world.lab.until_gone(DATABASE, &database);
+
+        world.sql_as(
+            &world.tenant("xa", &new_database()),
+            "BEGIN; CREATE TABLE t (); PREPARE TRANSACTION 'it''s left'",
+        );
+        let (database, rollback) = (world.drop_tenant("xa"), "ROLLBACK PREPARED 'it''s left'");
+        world.until_message(DATABASE, &database, rollback);
+        world.sql("xa", rollback);
+        world.lab.until_gone(DATABASE, &database);
     }
 }

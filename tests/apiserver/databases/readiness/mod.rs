@@ -169,16 +169,6 @@ fn an_expired_ca_ends_readiness() {
 
 #[test]
 #[ignore = "slow"]
-fn an_extension_that_an_administrator_has_installed_is_noticed() {
-    let world = world_with_shop("installed");
-    world.patch_spec(TENANT, "shop", &json!({"extensions": ["earthdistance"]}));
-    let tenant = world.lab.until_reason(TENANT, "shop", "ExtensionNotAvailable");
-    world.follow_sql("shop", &message(&tenant), "CREATE EXTENSION");
-    world.until_usable("shop");
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_database_that_passes_to_another_owner_ends_readiness() {
     let world = world_with_shop("reassigned");
     import(&world);
@@ -225,6 +215,16 @@ mod nightly {
         world.sql("postgres", "DROP ROLE _shop");
         world.lab.until_reason(TENANT, "shop", "CredentialRefused");
         world.annotate(TENANT, "shop", "revoke", "1");
+        world.until_usable("shop");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn an_extension_that_an_administrator_has_installed_is_noticed() {
+        let world = world_with_shop("installed");
+        world.patch_spec(TENANT, "shop", &json!({"extensions": ["earthdistance"]}));
+        let tenant = world.lab.until_reason(TENANT, "shop", "ExtensionNotAvailable");
+        world.follow_sql("shop", &message(&tenant), "CREATE EXTENSION");
         world.until_usable("shop");
     }
 }

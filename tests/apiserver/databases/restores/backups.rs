@@ -23,91 +23,6 @@ fn verifiers(world: &World) -> String {
     world.sql("postgres", "SELECT rolname, rolpassword FROM pg_authid ORDER BY 1")
 }
 
-#[test]
-#[ignore = "slow"]
-fn the_manual_shows_what_each_step_of_a_restore_prints() {
-    let world = World::new("manual");
-    let lab = &world.lab;
-    // UIDs, ages and the widths of columns vary.
-    let varying = Regex::new(r"tenant-[0-9a-f…-]+|\b(\d+[ms])+\b|\s").unwrap();
-    let page =
-        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/operate/backup-and-restore.md"))
-            .unwrap();
-    let page = varying.replace_all(&page, "");
-    let mut missing = Vec::new();
-    let mut run = |command: &str| {
-        let shown = format!("$ {command}\n{}", lab.run_command(command)).replace(&*lab.namespace, "shop");
-        if !page.contains(&*varying.replace_all(&shown, "")) {
-            missing.push(shown);
-        }
-    };
-    tenant_with_row(&world, "orders", &new_database(), "Retain");
-    let database = world.database_of("orders");
-    let backup = back_up(&world);
-    let until_offered = || {
-        world.until_message(TENANT, "orders", "covenant hand-back");
-        world.until_message(DATABASE, &database, "covenant hand-back");
-    };
-
-    lose_cluster(&world);
-    restore(&world, &backup);
-    world.start();
-    until_offered();
-    run("kubectl get pgdb");
-    run("covenant hand-back --all");
-    run("kubectl get pgt --all-namespaces");
-
-    delete_with_secret(&world, "orders");
-    lab.until_reason(DATABASE, &database, "Released");
-    run("kubectl get pgdb");
-    restore(&world, &of_namespace(&world, &backup));
-    until_offered();
-    run(&format!("kubectl get pgt -n {}", lab.namespace));
-    run(&format!("covenant hand-back pgdb/{database}"));
-    assert_eq!(sql_as_tenant(&world, "orders", "TABLE rows"), "orders");
-    assert!(missing.is_empty(), "the manual lacks:\n{}", missing.join("\n"));
-}
-
-#[test]
-#[ignore = "slow"]
-fn one_backup_is_restored_twice_with_the_same_data_and_passwords() {
-    let world = World::new("twice");
-    let tenants = ["plain", "rotated", "reset", "revoked"];
-    for tenant in tenants {
-        let spec = if tenant == "rotated" { rotating_database() } else { new_database() };
-        tenant_with_row(&world, tenant, &spec, "Delete");
-    }
-    // Leave one answered request of each sort on the objects. None of them may be repeated.
-    world.switch_login("rotated", "1");
-    world.rotate_through_database("reset", "1");
-    world.annotate(TENANT, "revoked", "revoke", "1");
-    world.until_revoked("revoked", "1");
-    world.lab.until_at_rest();
-    let secrets = tenants.map(|tenant| world.secret(tenant));
-    let passwords = verifiers(&world);
-    let backup = back_up(&world);
-
-    for _ in 0..2 {
-        lose_cluster(&world);
-        world.start();
-        restore(&world, &backup);
-        hand_back(&world, &tenants);
-        world.lab.run_command(ALL_READY);
-        world.lab.until_quiet();
-        assert!(verifiers(&world) == passwords, "a password was changed");
-        for (tenant, secret) in tenants.iter().zip(&secrets) {
-            assert!(world.secret(tenant) == *secret, "the Secret of {tenant} has changed");
-            assert_eq!(sql_as_tenant(&world, tenant, "TABLE rows"), *tenant);
-        }
-        for former in backup.iter().filter(|object| object["kind"] == DATABASE) {
-            assert!(
-                world.lab.is_refused(&["get", "secret", "-n", CREDENTIALS, &uid(former)]),
-                "a copy is left"
-            );
-        }
-    }
-}
-
 /// Earlier releases did not set `credential-uid`. The OIDs have changed too, as after loading a dump.
 #[test]
 #[ignore = "slow"]
@@ -292,4 +207,95 @@ fn a_restored_secret_is_not_taken_by_another_tenant() {
     world.lab.create(TENANT, "other", &spec);
     world.lab.until_reason(TENANT, "other", "SecretNameTaken");
     assert!(of_namespace(&world, &back_up(&world))[0]["data"] == backup[0]["data"], "it was overwritten");
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_manual_shows_what_each_step_of_a_restore_prints() {
+        let world = World::new("manual");
+        let lab = &world.lab;
+        // UIDs, ages and the widths of columns vary.
+        let varying = Regex::new(r"tenant-[0-9a-f…-]+|\b(\d+[ms])+\b|\s").unwrap();
+        let page = std::fs::read_to_string(concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/docs/operate/backup-and-restore.md"
+        ))
+        .unwrap();
+        let page = varying.replace_all(&page, "");
+        let mut missing = Vec::new();
+        let mut run = |command: &str| {
+            let shown = format!("$ {command}\n{}", lab.run_command(command)).replace(&*lab.namespace, "shop");
+            if !page.contains(&*varying.replace_all(&shown, "")) {
+                missing.push(shown);
+            }
+        };
+        tenant_with_row(&world, "orders", &new_database(), "Retain");
+        let database = world.database_of("orders");
+        let backup = back_up(&world);
+        let until_offered = || {
+            world.until_message(TENANT, "orders", "covenant hand-back");
+            world.until_message(DATABASE, &database, "covenant hand-back");
+        };
+
+        lose_cluster(&world);
+        restore(&world, &backup);
+        world.start();
+        until_offered();
+        run("kubectl get pgdb");
+        run("covenant hand-back --all");
+        run("kubectl get pgt --all-namespaces");
+
+        delete_with_secret(&world, "orders");
+        lab.until_reason(DATABASE, &database, "Released");
+        run("kubectl get pgdb");
+        restore(&world, &of_namespace(&world, &backup));
+        until_offered();
+        run(&format!("kubectl get pgt -n {}", lab.namespace));
+        run(&format!("covenant hand-back pgdb/{database}"));
+        assert_eq!(sql_as_tenant(&world, "orders", "TABLE rows"), "orders");
+        assert!(missing.is_empty(), "the manual lacks:\n{}", missing.join("\n"));
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn one_backup_is_restored_twice_with_the_same_data_and_passwords() {
+        let world = World::new("twice");
+        let tenants = ["plain", "rotated", "reset", "revoked"];
+        for tenant in tenants {
+            let spec = if tenant == "rotated" { rotating_database() } else { new_database() };
+            tenant_with_row(&world, tenant, &spec, "Delete");
+        }
+        // Leave one answered request of each sort on the objects. None of them may be repeated.
+        world.switch_login("rotated", "1");
+        world.rotate_through_database("reset", "1");
+        world.annotate(TENANT, "revoked", "revoke", "1");
+        world.until_revoked("revoked", "1");
+        world.lab.until_at_rest();
+        let secrets = tenants.map(|tenant| world.secret(tenant));
+        let passwords = verifiers(&world);
+        let backup = back_up(&world);
+
+        for _ in 0..2 {
+            lose_cluster(&world);
+            world.start();
+            restore(&world, &backup);
+            hand_back(&world, &tenants);
+            world.lab.run_command(ALL_READY);
+            world.lab.until_quiet();
+            assert!(verifiers(&world) == passwords, "a password was changed");
+            for (tenant, secret) in tenants.iter().zip(&secrets) {
+                assert!(world.secret(tenant) == *secret, "the Secret of {tenant} has changed");
+                assert_eq!(sql_as_tenant(&world, tenant, "TABLE rows"), *tenant);
+            }
+            for former in backup.iter().filter(|object| object["kind"] == DATABASE) {
+                assert!(
+                    world.lab.is_refused(&["get", "secret", "-n", CREDENTIALS, &uid(former)]),
+                    "a copy is left"
+                );
+            }
+        }
+    }
 }

@@ -148,31 +148,6 @@ fn a_database_restored_without_status_is_dropped_only_after_a_take_over() {
 
 #[test]
 #[ignore = "slow"]
-fn the_advice_for_a_database_from_git_says_that_its_logins_will_be_closed() {
-    let world = World::new("git");
-    let lab = &world.lab;
-    let spec = json!({"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop", "source": "Provision"});
-    let claim = json!({"databaseRef": {"name": "orders"}, "rotation": {"minOverlap": "0s"}});
-    lab.create(DATABASE, "orders", &spec);
-    let before = on_twin(&world, "shop", &claim);
-    let mut backup = back_up(&world);
-    backup.retain(|object| object["kind"] == "Secret" || object["kind"] == INSTANCE);
-    replace_cluster(&world, &backup, Statuses::Lost);
-    lab.create(DATABASE, "orders", &spec);
-    let advice = world.until_message(DATABASE, "orders", "revokes the old password and sets a new one");
-    assert!(world.logs_in(&before));
-
-    lab.follow(&advice, "former-uid");
-    lab.until_reason(DATABASE, "orders", "Available");
-    assert!(!world.logs_in(&before));
-    lab.create(TENANT, "shop", &claim);
-    lab.run_command(&format!("covenant reopen pgdb/orders --for {}/shop", lab.namespace));
-    lab.until_reason(TENANT, "shop", "Ready");
-    assert_eq!(world.sql_as(&world.secret("shop"), "TABLE rows"), "shop");
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_lost_database_starts_empty_after_a_restore_with_status() {
     let world = World::new("start-empty");
     on_twin(&world, "shop", &rotating_database());
@@ -200,4 +175,33 @@ fn a_role_name_with_a_quote_and_a_backslash_stays_a_name_in_the_advice() {
     world.follow_sql("postgres", &world.until_message(INSTANCE, "main", "GRANT"), "GRANT");
     let is_member = format!(r#"SELECT pg_has_role('{}', 'a"b\c', 'MEMBER')"#, world.server.administrator);
     assert_eq!(world.sql("postgres", &is_member), "t");
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_advice_for_a_database_from_git_says_that_its_logins_will_be_closed() {
+        let world = World::new("git");
+        let lab = &world.lab;
+        let spec = json!({"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop", "source": "Provision"});
+        let claim = json!({"databaseRef": {"name": "orders"}, "rotation": {"minOverlap": "0s"}});
+        lab.create(DATABASE, "orders", &spec);
+        let before = on_twin(&world, "shop", &claim);
+        let mut backup = back_up(&world);
+        backup.retain(|object| object["kind"] == "Secret" || object["kind"] == INSTANCE);
+        replace_cluster(&world, &backup, Statuses::Lost);
+        lab.create(DATABASE, "orders", &spec);
+        let advice = world.until_message(DATABASE, "orders", "revokes the old password and sets a new one");
+        assert!(world.logs_in(&before));
+
+        lab.follow(&advice, "former-uid");
+        lab.until_reason(DATABASE, "orders", "Available");
+        assert!(!world.logs_in(&before));
+        lab.create(TENANT, "shop", &claim);
+        lab.run_command(&format!("covenant reopen pgdb/orders --for {}/shop", lab.namespace));
+        lab.until_reason(TENANT, "shop", "Ready");
+        assert_eq!(world.sql_as(&world.secret("shop"), "TABLE rows"), "shop");
+    }
 }

@@ -10,35 +10,6 @@ use serde_json::{Value, json};
 
 #[test]
 #[ignore = "slow"]
-fn a_new_password_names_the_prepared_transaction_that_blocks_it() {
-    let world =
-        World::builder("prepared-role").settings("max_prepared_transactions = 4").without_instance().start();
-    world.instance("main", &world.server);
-    let leaked = world.tenant("shop", &new_database());
-    let neighbour = world.tenant("blog", &new_database());
-    // These two are older, and block nothing.
-    world.sql_as(&neighbour, "BEGIN; ALTER ROLE blog PASSWORD 'mine'; PREPARE TRANSACTION 'neighbour'");
-    world.sql_as(&leaked, "BEGIN; CREATE TABLE t (); PREPARE TRANSACTION 'order'");
-
-    world.sql_as(&leaked, "BEGIN; ALTER ROLE shop PASSWORD 'mine'; PREPARE TRANSACTION 'it''s held'");
-    world.annotate(TENANT, "shop", "revoke", "1");
-    let message = world.until_message(TENANT, "shop", "ROLLBACK PREPARED");
-    assert!(message.contains("s held"), "{message}");
-    assert!(message.contains("the revocation is not done"), "{message}");
-    world.follow_sql("shop", &message, "ROLLBACK PREPARED");
-    world.until_revoked("shop", "1");
-    assert!(!world.logs_in(&leaked));
-
-    let database = world.database_of("shop");
-    world.sql("postgres", "BEGIN; ALTER ROLE shop CONNECTION LIMIT 9; PREPARE TRANSACTION 'limit'");
-    world.annotate(DATABASE, &database, "rotate", "1");
-    let message = world.until_message(DATABASE, &database, "ROLLBACK PREPARED 'limit'");
-    world.follow_sql("postgres", &message, "ROLLBACK PREPARED");
-    world.until_answered(DATABASE, &database, "rotation", "1");
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_pending_revocation_does_not_refer_the_team_to_a_database_status_without_a_cause() {
     let (world, wire) = World::builder("waiting-revocation").start_wired();
     world.tenant("shop", &new_database());
@@ -154,5 +125,40 @@ fn names_in_another_encoding_delay_no_revocation_and_no_end_of_a_grant() {
 
         world.patch_spec(TENANT, "shop", &json!({"grants": []}));
         wait_until("the access ends", || !world.logs_in(&reader));
+    }
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_new_password_names_the_prepared_transaction_that_blocks_it() {
+        let world = World::builder("prepared-role")
+            .settings("max_prepared_transactions = 4")
+            .without_instance()
+            .start();
+        world.instance("main", &world.server);
+        let leaked = world.tenant("shop", &new_database());
+        let neighbour = world.tenant("blog", &new_database());
+        // These two are older, and block nothing.
+        world.sql_as(&neighbour, "BEGIN; ALTER ROLE blog PASSWORD 'mine'; PREPARE TRANSACTION 'neighbour'");
+        world.sql_as(&leaked, "BEGIN; CREATE TABLE t (); PREPARE TRANSACTION 'order'");
+
+        world.sql_as(&leaked, "BEGIN; ALTER ROLE shop PASSWORD 'mine'; PREPARE TRANSACTION 'it''s held'");
+        world.annotate(TENANT, "shop", "revoke", "1");
+        let message = world.until_message(TENANT, "shop", "ROLLBACK PREPARED");
+        assert!(message.contains("s held"), "{message}");
+        assert!(message.contains("the revocation is not done"), "{message}");
+        world.follow_sql("shop", &message, "ROLLBACK PREPARED");
+        world.until_revoked("shop", "1");
+        assert!(!world.logs_in(&leaked));
+
+        let database = world.database_of("shop");
+        world.sql("postgres", "BEGIN; ALTER ROLE shop CONNECTION LIMIT 9; PREPARE TRANSACTION 'limit'");
+        world.annotate(DATABASE, &database, "rotate", "1");
+        let message = world.until_message(DATABASE, &database, "ROLLBACK PREPARED 'limit'");
+        world.follow_sql("postgres", &message, "ROLLBACK PREPARED");
+        world.until_answered(DATABASE, &database, "rotation", "1");
     }
 }

@@ -54,25 +54,29 @@ fn a_revocation_names_the_open_transaction_that_blocks_it_but_no_other_team() {
     });
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_rotation_names_the_open_transaction_that_blocks_it() {
-    let world = World::new("open-rotation");
-    let secret = world.tenant("shop", &rotating_database());
-    let database = world.database_of("shop");
-    let lock = world.open_session(&secret, "shop", LOCK);
-    world.annotate(DATABASE, &database, "rotate", "1");
-    let session = format!(r#"(probably PID {} of role "shop")"#, pid(&world, &secret));
-    let message = world.until_message(DATABASE, &database, &session);
-    assert!(message.contains("covenant revoke pgdb/"), "{message}");
-    drop(lock);
-    world.until_answered(TENANT, "shop", "rotation", "1");
+mod nightly {
+    use super::*;
 
-    // The next rotation with two logins goes back to the role `shop`.
-    world.switch_login("shop", "2");
-    let administrator = world.administrator();
-    let _lock = world.open_session(&administrator, "postgres", LOCK);
-    world.annotate(TENANT, "shop", "rotate", "3");
-    let session = format!("(probably PID {} of the admin role)", pid(&world, &administrator));
-    world.lab.until(TENANT, "shop", &session, |tenant| messages(tenant).contains(&session));
+    #[test]
+    #[ignore = "slow"]
+    fn a_rotation_names_the_open_transaction_that_blocks_it() {
+        let world = World::new("open-rotation");
+        let secret = world.tenant("shop", &rotating_database());
+        let database = world.database_of("shop");
+        let lock = world.open_session(&secret, "shop", LOCK);
+        world.annotate(DATABASE, &database, "rotate", "1");
+        let session = format!(r#"(probably PID {} of role "shop")"#, pid(&world, &secret));
+        let message = world.until_message(DATABASE, &database, &session);
+        assert!(message.contains("covenant revoke pgdb/"), "{message}");
+        drop(lock);
+        world.until_answered(TENANT, "shop", "rotation", "1");
+
+        // The next rotation with two logins goes back to the role `shop`.
+        world.switch_login("shop", "2");
+        let administrator = world.administrator();
+        let _lock = world.open_session(&administrator, "postgres", LOCK);
+        world.annotate(TENANT, "shop", "rotate", "3");
+        let session = format!("(probably PID {} of the admin role)", pid(&world, &administrator));
+        world.lab.until(TENANT, "shop", &session, |tenant| messages(tenant).contains(&session));
+    }
 }

@@ -173,50 +173,6 @@ fn follow_advice(world: &World, message: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn the_statements_in_the_message_unblock_the_rotation_and_keep_the_applications_settings() {
-    on_each("advice", |world| {
-        let first = world.tenant("shop", &rotating_database());
-        world.sql_as(
-            &first,
-            r#"ALTER ROLE shop IN DATABASE shop SET search_path = "a b", public; ALTER ROLE shop SET search_path = other"#,
-        );
-        world.sql(
-            "postgres",
-            "ALTER ROLE shop CONNECTION LIMIT 9 VALID UNTIL '2999-01-01';
-             ALTER ROLE shop IN DATABASE shop SET log_statement = ddl",
-        );
-        let settings = || {
-            world.sql_as(
-                &world.secret("shop"),
-                "SHOW search_path; SHOW log_statement; SHOW work_mem; SHOW TimeZone",
-            )
-        };
-        let before = settings();
-        follow_advice(world, &request_blocked_rotation(world, "1", "log_statement"));
-        world.restart_controllers();
-        let twin = world.until_rotated("shop", "1");
-        assert_eq!(settings(), before);
-        assert_eq!(world.sql("postgres", "SELECT count(*) FROM pg_roles WHERE isfinite(rolvaliduntil)"), "0");
-
-        // Change a setting on each login role. Only the one on `_shop` affects the team's sessions, because the Secret now
-        // logs in as `_shop`.
-        world.sql_as(&twin, "ALTER ROLE shop SET TimeZone = 'Asia/Tokyo'");
-        world.sql("postgres", "ALTER ROLE _shop IN DATABASE shop SET work_mem = '9MB'");
-        let before = settings();
-        follow_advice(world, &request_blocked_rotation(world, "2", "work_mem"));
-        world.restart_controllers();
-        assert_eq!(world.until_rotated("shop", "2")["username"], "shop");
-        assert_eq!(settings(), before);
-
-        world.sql("postgres", "ALTER ROLE shop REPLICATION");
-        follow_advice(world, &request_blocked_rotation(world, "3", "REPLICATION"));
-        world.restart_controllers();
-        assert!(world.logs_in(&world.until_rotated("shop", "3")));
-    });
-}
-
-#[test]
-#[ignore = "slow"]
 fn an_import_and_a_role_of_63_bytes_say_at_once_that_they_are_not_rotated() {
     let world = World::new("no-twin");
     let mut long = rotating_database();
@@ -238,4 +194,55 @@ fn an_import_and_a_role_of_63_bytes_say_at_once_that_they_are_not_rotated() {
     world.lab.until_quiet();
     assert!(world.logs_in(&world.secret("old")));
     assert_eq!(world.sql("postgres", "SELECT count(*) FROM pg_roles WHERE starts_with(rolname, '_')"), "0");
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_statements_in_the_message_unblock_the_rotation_and_keep_the_applications_settings() {
+        on_each("advice", |world| {
+            let first = world.tenant("shop", &rotating_database());
+            world.sql_as(
+                &first,
+                r#"ALTER ROLE shop IN DATABASE shop SET search_path = "a b", public; ALTER ROLE shop SET search_path = other"#,
+            );
+            world.sql(
+                "postgres",
+                "ALTER ROLE shop CONNECTION LIMIT 9 VALID UNTIL '2999-01-01';
+                 ALTER ROLE shop IN DATABASE shop SET log_statement = ddl",
+            );
+            let settings = || {
+                world.sql_as(
+                    &world.secret("shop"),
+                    "SHOW search_path; SHOW log_statement; SHOW work_mem; SHOW TimeZone",
+                )
+            };
+            let before = settings();
+            follow_advice(world, &request_blocked_rotation(world, "1", "log_statement"));
+            world.restart_controllers();
+            let twin = world.until_rotated("shop", "1");
+            assert_eq!(settings(), before);
+            assert_eq!(
+                world.sql("postgres", "SELECT count(*) FROM pg_roles WHERE isfinite(rolvaliduntil)"),
+                "0"
+            );
+
+            // Change a setting on each login role. Only the one on `_shop` affects the team's sessions, because the Secret now
+            // logs in as `_shop`.
+            world.sql_as(&twin, "ALTER ROLE shop SET TimeZone = 'Asia/Tokyo'");
+            world.sql("postgres", "ALTER ROLE _shop IN DATABASE shop SET work_mem = '9MB'");
+            let before = settings();
+            follow_advice(world, &request_blocked_rotation(world, "2", "work_mem"));
+            world.restart_controllers();
+            assert_eq!(world.until_rotated("shop", "2")["username"], "shop");
+            assert_eq!(settings(), before);
+
+            world.sql("postgres", "ALTER ROLE shop REPLICATION");
+            follow_advice(world, &request_blocked_rotation(world, "3", "REPLICATION"));
+            world.restart_controllers();
+            assert!(world.logs_in(&world.until_rotated("shop", "3")));
+        });
+    }
 }

@@ -1,5 +1,7 @@
 //! Interrupts a rotation with overlap at each of its steps. The login in the Tenant's Secret must work at all times, and the
 //! rotation must always reach the same final state.
+//!
+//! A kill before a write leaves about the same state as a kill after the previous one, so those cases run at night.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -65,14 +67,14 @@ fn faults(world: &Arc<World>) -> [(&'static str, Fault); 3] {
     ]
 }
 
-#[test]
-#[ignore = "slow"]
-fn rotation_survives_a_crash_at_any_statement() {
+/// `words` selects among the [`faults`].
+fn assert_rotation_survives_at_any_statement(words: &[&str]) {
     for major in majors() {
         let (world, wire) = World::builder(&format!("twin-sql-{major}")).major(major).start_wired();
         world.lab.proxy.exempt_from_lag();
 
-        for (index, (word, fault)) in faults(&world).into_iter().enumerate() {
+        let cases = faults(&world).into_iter().zip(["NOLOGIN", "DROP ROLE", "COMMIT"]);
+        for ((word, fault), statement_of_drop) in cases.filter(|((word, _), _)| words.contains(word)) {
             world.tenant("shop", &rotating_database());
             for (statement, skipped) in [("CREATE ROLE", 0)].into_iter().chain(STATEMENTS) {
                 wire.fail_after(skipped, statement, fault.clone());
@@ -80,7 +82,7 @@ fn rotation_survives_a_crash_at_any_statement() {
                 assert!(wire.has_matched(), "{statement} was never sent");
             }
 
-            wire.fail(["NOLOGIN", "DROP ROLE", "COMMIT"][index], fault);
+            wire.fail(statement_of_drop, fault);
             let database = world.drop_tenant("shop");
             world.until_despite_crashes(word, || world.lab.find(DATABASE, &database).is_none());
             assert_eq!(world.databases_and_roles("shop"), (0, 0), "{word}");
@@ -91,7 +93,11 @@ fn rotation_survives_a_crash_at_any_statement() {
 
 #[test]
 #[ignore = "slow"]
-fn rotation_survives_a_crash_at_any_write() {
+fn rotation_survives_a_crash_at_any_statement() {
+    assert_rotation_survives_at_any_statement(&["after", "lost"]);
+}
+
+fn assert_rotation_survives_at_any_write(words: &[&str]) {
     let (world, _wire) = World::builder("twin-writes").start_wired();
     world.lab.proxy.exempt_from_lag();
     world.tenant("shop", &rotating_database());
@@ -100,11 +106,12 @@ fn rotation_survives_a_crash_at_any_write() {
     let writes =
         (0..STORE_WRITES).map(|skipped| ("/covenant-credentials/", skipped)).chain([("-postgresql", 0)]);
     for (path, skipped) in writes {
-        for (word, fault) in [
+        let faults = [
             ("before", fault::Fault::KillBefore(kill.clone())),
             ("after", fault::Fault::KillAfter(kill.clone())),
             ("lost", fault::Fault::LoseReply),
-        ] {
+        ];
+        for (word, fault) in faults.into_iter().filter(|(word, _)| words.contains(word)) {
             let seen = AtomicUsize::new(0);
             let is_it = move |write: &Request| {
                 write.target.contains(path) && seen.fetch_add(1, Ordering::Relaxed) == skipped
@@ -115,6 +122,12 @@ fn rotation_survives_a_crash_at_any_write() {
             assert_eq!(world.lab.proxy.hits(rule), 1, "{path} {skipped} was never sent");
         }
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn rotation_survives_a_crash_at_any_write() {
+    assert_rotation_survives_at_any_write(&["after", "lost"]);
 }
 
 #[test]
@@ -174,5 +187,21 @@ fn a_revocation_is_finished_after_a_crash() {
             assert!(world.logs_in(&world.secret("shop")), "{case}: the new password");
             assert!(!world.logs_in(&before), "{case}: the revoked password");
         }
+    }
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn rotation_survives_a_crash_before_any_statement() {
+        assert_rotation_survives_at_any_statement(&["before"]);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn rotation_survives_a_crash_before_any_write() {
+        assert_rotation_survives_at_any_write(&["before"]);
     }
 }

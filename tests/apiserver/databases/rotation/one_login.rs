@@ -43,83 +43,6 @@ fn a_rotation_at_the_connection_limit_is_delivered() {
 
 #[test]
 #[ignore = "slow"]
-fn a_rotation_that_is_not_done_says_why() {
-    let world = World::new("rotation");
-    let lab = &world.lab;
-    let ask = |name: &str, request: Value| {
-        let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": request}}});
-        lab.patch(DATABASE, name, &edit).unwrap();
-    };
-    let until_says = |name: &str, part: &str| {
-        ready_reason(&lab.until(DATABASE, name, part, |database| message(database).contains(part)))
-    };
-    import(&world);
-    ask("old", json!("1"));
-    assert_eq!(until_says("old", "has no effect on an imported database"), "Available");
-    let status = |name: &str| world.run_covenant(&["status", "pgdb", name, "--wait=0s"]);
-    let output = status("old");
-    output.assert_code(1).assert_stderr_has("is not carried out");
-    assert!(output.out.contains("ddupan.top/rotate"), "{}", output.out);
-    ask("old", Value::Null);
-    lab.until(DATABASE, "old", "without the note", |database| !message(database).contains("no effect"));
-
-    let [bound, released] = ["shop", "gone"].map(|tenant| {
-        world.tenant(tenant, &new_database());
-        world.database_of(tenant)
-    });
-    lab.delete(TENANT, "gone");
-    until_says(&released, "the former password may still work");
-    lab.database("free");
-    let databases = [(bound.as_str(), "Bound"), (&released, "Released"), ("free", "Available")];
-    for (name, reason) in databases {
-        lab.until_reason(DATABASE, name, reason);
-    }
-    world.server.stop().unwrap();
-    for (name, reason) in databases {
-        ask(name, json!("1"));
-        assert_eq!(until_says(name, "Note: the new password is not ready yet"), reason);
-    }
-    let output = status("free");
-    output.assert_code(1).assert_stderr_has("the new password");
-    world.server.restart().unwrap();
-    for (name, _) in databases {
-        let rotated = world.until_answered(DATABASE, name, "rotation", "1");
-        assert!(!message(&rotated).contains("not ready yet"));
-        assert!(!message(&rotated).contains("still works"));
-    }
-    until_says(&released, "No revocation is recorded");
-    until_says(&released, &format!("covenant revoke pgdb/{released}"));
-    assert_eq!(status("free").code, 0);
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
-    let world = World::new("misplaced");
-    let (lab, secret) = (&world.lab, world.tenant("shop", &new_database()));
-    let ask = |request: Value| {
-        let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": request}}});
-        lab.patch(TENANT, "shop", &edit).unwrap();
-    };
-
-    ask(json!("1"));
-    let note = world.until_message(TENANT, "shop", "no effect on a tenant");
-    let output = world.run_covenant(&["status", "pgt", "shop", "-n", &lab.namespace]);
-    let command = format!("covenant rotate pgdb/{}", world.database_of("shop"));
-    output.assert_code(0).assert_prints(&command);
-    let output = world.status_of_shop_within("2m");
-    output.assert_code(1).assert_stderr_has("has no spec.rotation");
-
-    ask(Value::Null);
-    lab.until(TENANT, "shop", "without the note", |tenant| !message(tenant).contains("no effect"));
-    assert!(world.logs_in(&secret));
-
-    lab.follow(&note, "covenant rotate");
-    assert!(!world.logs_in(&secret));
-}
-
-#[test]
-#[ignore = "slow"]
 fn waiting_ends_when_the_object_is_deleted() {
     let world = World::new("vanished");
     let lab = &world.lab;
@@ -223,4 +146,85 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     let output = wait(lab.cluster().kubeconfig());
     output.assert_code(1).assert_stderr_has("has not seen the latest Secret");
     kubectl("delete sctr/shop", None);
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_rotation_that_is_not_done_says_why() {
+        let world = World::new("rotation");
+        let lab = &world.lab;
+        let ask = |name: &str, request: Value| {
+            let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": request}}});
+            lab.patch(DATABASE, name, &edit).unwrap();
+        };
+        let until_says = |name: &str, part: &str| {
+            ready_reason(&lab.until(DATABASE, name, part, |database| message(database).contains(part)))
+        };
+        import(&world);
+        ask("old", json!("1"));
+        assert_eq!(until_says("old", "has no effect on an imported database"), "Available");
+        let status = |name: &str| world.run_covenant(&["status", "pgdb", name, "--wait=0s"]);
+        let output = status("old");
+        output.assert_code(1).assert_stderr_has("is not carried out");
+        assert!(output.out.contains("ddupan.top/rotate"), "{}", output.out);
+        ask("old", Value::Null);
+        lab.until(DATABASE, "old", "without the note", |database| !message(database).contains("no effect"));
+
+        let [bound, released] = ["shop", "gone"].map(|tenant| {
+            world.tenant(tenant, &new_database());
+            world.database_of(tenant)
+        });
+        lab.delete(TENANT, "gone");
+        until_says(&released, "the former password may still work");
+        lab.database("free");
+        let databases = [(bound.as_str(), "Bound"), (&released, "Released"), ("free", "Available")];
+        for (name, reason) in databases {
+            lab.until_reason(DATABASE, name, reason);
+        }
+        world.server.stop().unwrap();
+        for (name, reason) in databases {
+            ask(name, json!("1"));
+            assert_eq!(until_says(name, "Note: the new password is not ready yet"), reason);
+        }
+        let output = status("free");
+        output.assert_code(1).assert_stderr_has("the new password");
+        world.server.restart().unwrap();
+        for (name, _) in databases {
+            let rotated = world.until_answered(DATABASE, name, "rotation", "1");
+            assert!(!message(&rotated).contains("not ready yet"));
+            assert!(!message(&rotated).contains("still works"));
+        }
+        until_says(&released, "No revocation is recorded");
+        until_says(&released, &format!("covenant revoke pgdb/{released}"));
+        assert_eq!(status("free").code, 0);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
+        let world = World::new("misplaced");
+        let (lab, secret) = (&world.lab, world.tenant("shop", &new_database()));
+        let ask = |request: Value| {
+            let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": request}}});
+            lab.patch(TENANT, "shop", &edit).unwrap();
+        };
+
+        ask(json!("1"));
+        let note = world.until_message(TENANT, "shop", "no effect on a tenant");
+        let output = world.run_covenant(&["status", "pgt", "shop", "-n", &lab.namespace]);
+        let command = format!("covenant rotate pgdb/{}", world.database_of("shop"));
+        output.assert_code(0).assert_prints(&command);
+        let output = world.status_of_shop_within("2m");
+        output.assert_code(1).assert_stderr_has("has no spec.rotation");
+
+        ask(Value::Null);
+        lab.until(TENANT, "shop", "without the note", |tenant| !message(tenant).contains("no effect"));
+        assert!(world.logs_in(&secret));
+
+        lab.follow(&note, "covenant rotate");
+        assert!(!world.logs_in(&secret));
+    }
 }

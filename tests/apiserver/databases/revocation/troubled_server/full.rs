@@ -203,20 +203,24 @@ fn an_unreachable_server_keeps_the_last_session_only_if_it_was_full() {
     wait_until("Covenant has no session", || processes(&world, ADMINISTRATOR).is_empty());
 }
 
-#[test]
-#[ignore = "slow"]
-fn rotate_on_a_full_server_says_that_it_waits_for_the_instance() {
-    let (world, _wire) = uninspected_world("full-rotate", *MAJORS.end(), SMALL);
-    let secret = world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
-    inspect(&world);
-    world.lab.until_quiet();
-    let sessions = fill(&world, &world.server, &secret);
-    assert_eq!(ready_status(&inspect(&world)), "False");
+mod nightly {
+    use super::*;
 
-    world.annotate(DATABASE, &database, "rotate", "1");
+    #[test]
+    #[ignore = "slow"]
+    fn rotate_on_a_full_server_says_that_it_waits_for_the_instance() {
+        let (world, _wire) = uninspected_world("full-rotate", *MAJORS.end(), SMALL);
+        let secret = world.tenant("shop", &new_database());
+        let database = world.database_of("shop");
+        inspect(&world);
+        world.lab.until_quiet();
+        let sessions = fill(&world, &world.server, &secret);
+        assert_eq!(ready_status(&inspect(&world)), "False");
 
-    world.until_message(DATABASE, &database, "rotate request waits until the Instance is Ready");
-    drop(sessions);
-    world.until_answered(DATABASE, &database, "rotation", "1");
+        world.annotate(DATABASE, &database, "rotate", "1");
+
+        world.until_message(DATABASE, &database, "rotate request waits until the Instance is Ready");
+        drop(sessions);
+        world.until_answered(DATABASE, &database, "rotation", "1");
+    }
 }
