@@ -7,7 +7,7 @@
 # controller has the public roots compiled in.
 
 # The tool needs the glibc of this Debian release or a newer one.
-FROM rust:1.95-bookworm AS builder
+FROM rust:1.100-bookworm AS builder
 ARG PROFILE=dist
 WORKDIR /source
 COPY . .

@@ -11,7 +11,7 @@ defaults:
 env:
   # Host and path below which the image and the chart are published.
   REGISTRY: ${{ vars.REGISTRY }}
-  RUSTUP_TOOLCHAIN: "1.95"
+  RUSTUP_TOOLCHAIN: "1.100"
 
 jobs:
   test:
@@ -30,7 +30,7 @@ jobs:
           [[ $REGISTRY == ghcr.io/* || $HAS_PASSWORD == true ]] ||
             { echo "::error::set the secret REGISTRY_PASSWORD, since REGISTRY is not on ghcr.io"; exit 1; }
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
-        with: {go-version: "1.26", cache: false}
+        with: {go-version: "1.27", cache: false}
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       # Installing packages and the tests on a node need root.
       - run: sudo --preserve-env env "PATH=$PATH:$CONDA/bin" .ci/run
@@ -47,7 +47,7 @@ jobs:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: {persist-credentials: false}
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
-        with: {go-version: "1.26", cache: false}
+        with: {go-version: "1.27", cache: false}
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: sudo --preserve-env env "PATH=$PATH:$CONDA/bin" .ci/run nightly ${{ matrix.part }}
 

@@ -185,9 +185,9 @@ fn go_is_needed_and_used_for_what_conda_forge_lacks() {
     let machine = Machine::new().with_postgresql("16.4");
     machine.micromamba("exit 1");
     let run = machine.demo(&["--kubernetes-version=1.37"]);
-    run.assert_code(2).assert_stderr_has("Kubernetes 1.37\n  → install Go 1.26");
+    run.assert_code(2).assert_stderr_has("Kubernetes 1.37\n  → install Go 1.27");
 
-    machine.script("bin/go", "echo go1.26.1; echo \"$*\" >>~/calls");
+    machine.script("bin/go", "echo go1.27.1; echo \"$*\" >>~/calls");
     machine.demo(&["--kubernetes-version=1.37"]);
     let calls = fs::read_to_string(machine.path("calls")).unwrap();
     assert!(

@@ -203,7 +203,7 @@ const INVALID_PIECES: &[&str] = &[
     "\n",
 ];
 
-/// Character classes with multi-word Unicode script names, which Go accepts only since 1.27.
+/// Character classes with multi-word Unicode script names.
 const LONG_NAMES: &[&str] = &[
     r"\p{Old_Italic}",
     r"\p{old italic}",
@@ -275,9 +275,8 @@ const BYTES: &[&[u8]] = &[
 ];
 
 /// Generates valid and invalid regular expressions, each with values to match against it.
-pub fn patterns(count: usize, long_names: bool) -> Vec<(String, Vec<Vec<u8>>)> {
-    let names = if long_names { LONG_NAMES } else { &["x"] };
-    let piece = prop_oneof![12 => select(PIECES), 1 => select(names)];
+pub fn patterns(count: usize) -> Vec<(String, Vec<Vec<u8>>)> {
+    let piece = prop_oneof![12 => select(PIECES), 1 => select(LONG_NAMES)];
     let repeated = (piece, prop_oneof![2 => Just(""), 1 => select(REPEATS)])
         .prop_map(|(piece, repeat)| format!("{piece}{repeat}"));
     let valid = prop::collection::vec(repeated.clone(), 1..6).prop_map(|pieces| pieces.concat());

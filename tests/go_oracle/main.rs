@@ -1,7 +1,7 @@
 //! Checks that our Rust ports of Go functions give the same results as real Go, on generated input. Covers regular
 //! expressions, durations, quoting, JSON and time parsing.
 //!
-//! These tests need `go` 1.25 or later on the PATH, so they run only with `--ignored`. `.ci/run` passes that flag.
+//! These tests need `go` 1.27 or later on the PATH, so they run only with `--ignored`. `.ci/run` passes that flag.
 //!
 //! The ports follow Go 1.27 with Unicode 16. `generate.rs` avoids input on which other Go releases behave differently.
 
@@ -19,7 +19,7 @@ use oracle::{Oracle, Question};
 #[ignore = "needs Go"]
 fn patterns() {
     let oracle = Oracle::get();
-    let cases = generate::patterns(10_000, oracle.knows_long_script_names());
+    let cases = generate::patterns(10_000);
     let questions: Vec<Question> = cases
         .iter()
         .map(|(pattern, values)| Question::new("pattern", pattern.as_bytes()).with_values(values))

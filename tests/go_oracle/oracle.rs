@@ -36,16 +36,9 @@ pub struct Answer {
     pub valid: bool,
 }
 
-#[derive(Deserialize)]
-struct Version {
-    go: String,
-}
-
 /// The compiled Go program, whose results the tests treat as correct.
 pub struct Oracle {
     program: PathBuf,
-    /// The minor version of the Go toolchain: 25 for Go 1.25.
-    minor: u32,
 }
 
 impl Oracle {
@@ -53,7 +46,7 @@ impl Oracle {
     pub fn get() -> &'static Self {
         static ORACLE: OnceLock<Oracle> = OnceLock::new();
         ORACLE.get_or_init(|| {
-            Self::build().unwrap_or_else(|why| panic!("needs go 1.25 or later on the PATH: {why}"))
+            Self::build().unwrap_or_else(|why| panic!("needs go 1.27 or later on the PATH: {why}"))
         })
     }
 
@@ -69,49 +62,26 @@ impl Oracle {
         if !built.status.success() {
             return Err(String::from_utf8_lossy(&built.stderr).trim().to_owned());
         }
-        let mut oracle = Self { program, minor: 0 };
-        let (version, _) = oracle.run(&[]);
-        oracle.minor = version
-            .go
-            .strip_prefix("go1.")
-            .map(|rest| rest.chars().take_while(char::is_ascii_digit).collect::<String>())
-            .and_then(|minor| minor.parse().ok())
-            .ok_or_else(|| format!("unknown version {}", version.go))?;
-        if oracle.minor < 25 {
-            return Err(format!("found {}", version.go));
-        }
-        Ok(oracle)
-    }
-
-    /// Whether this Go accepts multi-word Unicode script names, such as `\p{Old_Italic}`. Go 1.25 and 1.26 do not.
-    pub fn knows_long_script_names(&self) -> bool {
-        self.minor >= 27
+        Ok(Self { program })
     }
 
     /// Runs the Go program on all `questions`, and returns the answers in the same order.
     pub fn ask(&self, questions: &[Question]) -> Vec<Answer> {
-        let (_, answers) = self.run(questions);
-        assert_eq!(answers.len(), questions.len(), "Go stopped before it had answered everything");
-        answers
-    }
-
-    fn run(&self, questions: &[Question]) -> (Version, Vec<Answer>) {
         let mut child =
             Command::new(&self.program).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         let mut input = child.stdin.take().unwrap();
         let output = BufReader::new(child.stdout.take().unwrap());
-        let (version, answers) = std::thread::scope(|scope| {
+        let answers: Vec<Answer> = std::thread::scope(|scope| {
             // Write from another thread. Otherwise this process and the Go program would deadlock when the pipes fill up.
             scope.spawn(move || {
                 for question in questions {
                     writeln!(input, "{}", question.0).unwrap();
                 }
             });
-            let mut lines = output.lines();
-            let version = serde_json::from_str(&lines.next().unwrap().unwrap()).unwrap();
-            (version, lines.map(|line| serde_json::from_str(&line.unwrap()).unwrap()).collect())
+            output.lines().map(|line| serde_json::from_str(&line.unwrap()).unwrap()).collect()
         });
         assert!(child.wait().unwrap().success());
-        (version, answers)
+        assert_eq!(answers.len(), questions.len(), "Go stopped before it had answered everything");
+        answers
     }
 }

@@ -197,6 +197,10 @@ mod tests {
     impl Reconciler for Recording {
         const CONCURRENCY: usize = 2;
 
+        #[expect(
+            clippy::unused_async_trait_impl,
+            reason = "it must panic when it is polled, as a real one would"
+        )]
         async fn reconcile(&self, ObjectName { name, .. }: &ObjectName) -> Result<Next, RequestError> {
             self.0.lock().unwrap().push(name.clone());
             match name.as_str() {

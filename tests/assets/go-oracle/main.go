@@ -1,7 +1,7 @@
 // Command go-oracle answers what Go itself says to questions about patterns, durations, quoting, JSON and time.
 //
-// It reads one JSON question a line and writes one JSON answer a line, in the same order. The first line it writes
-// names its version. The test tests/go_oracle.rs builds it, asks it and compares.
+// It reads one JSON question a line and writes one JSON answer a line, in the same order.
+// The test tests/go_oracle builds it, asks it and compares.
 package main
 
 import (
@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"os"
 	"regexp"
-	"runtime"
 	"strconv"
 	"time"
 )
@@ -38,10 +37,6 @@ func main() {
 	defer output.Flush()
 	questions := json.NewDecoder(input)
 	answers := json.NewEncoder(output)
-	version := map[string]string{"go": runtime.Version()}
-	if err := answers.Encode(version); err != nil {
-		fail(err)
-	}
 	for questions.More() {
 		var asked question
 		if err := questions.Decode(&asked); err != nil {

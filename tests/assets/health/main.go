@@ -18,9 +18,9 @@ import (
 	"time"
 	_ "time/tzdata"
 
-	"github.com/google/cel-go/cel"
-	"github.com/google/cel-go/common/types"
-	"github.com/google/cel-go/ext"
+	"cel.dev/cel-go/cel"
+	"cel.dev/cel-go/common/types"
+	"cel.dev/cel-go/ext"
 	lua "github.com/yuin/gopher-lua"
 )
 

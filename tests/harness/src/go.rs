@@ -24,7 +24,7 @@ pub fn build(name: &str) -> PathBuf {
         .arg(&program)
         .arg(".")
         .output()
-        .expect("go is installed (1.26 or newer)");
+        .expect("go is installed (1.27 or newer)");
     assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
     program
 }

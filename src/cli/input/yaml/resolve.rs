@@ -5,7 +5,7 @@
 //! schema validation reports a type error.
 
 use base64::Engine as _;
-use granit_parser::{ScalarStyle, Tag};
+use granit_parser::{ScalarKind, Tag};
 use serde_json::{Number, Value};
 
 use super::problem;
@@ -26,7 +26,7 @@ pub(crate) enum Dialect {
 /// Resolves a scalar. Without a tag, a plain scalar's type is inferred and a quoted scalar is a string.
 pub(super) fn resolve(
     text: &str,
-    style: ScalarStyle,
+    style: ScalarKind,
     tag: Option<&Tag>,
     dialect: Dialect,
 ) -> Result<Value, Message> {
@@ -35,7 +35,7 @@ pub(super) fn resolve(
         if fits(&value) { Ok(value) } else { Err(problem::TAG) }
     };
     match tag.and_then(|tag| tag.suffix_in_namespace("tag:yaml.org,2002:")).as_deref() {
-        None if tag.is_none() && style == ScalarStyle::Plain => match guess(text)? {
+        None if tag.is_none() && style == ScalarKind::Plain => match guess(text)? {
             Value::Bool(flag)
                 if dialect == Dialect::Kustomize && !text.eq_ignore_ascii_case(&flag.to_string()) =>
             {
@@ -58,7 +58,7 @@ pub(super) fn resolve(
 }
 
 /// Converts a mapping key to a JSON key, or `None` if it cannot be one.
-pub(super) fn key(text: &str, style: ScalarStyle, tag: Option<&Tag>, dialect: Dialect) -> Option<String> {
+pub(super) fn key(text: &str, style: ScalarKind, tag: Option<&Tag>, dialect: Dialect) -> Option<String> {
     match resolve(text, style, tag, dialect).ok()? {
         Value::String(text) => Some(text),
         Value::Bool(flag) => Some(flag.to_string()),

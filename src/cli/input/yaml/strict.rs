@@ -29,19 +29,19 @@ pub(super) fn first_error(text: &str, first_line: u32, dialect: Dialect) -> Opti
 
         let mut plain_indentation = None;
         match &kind {
-            TokenType::BlockMappingStart | TokenType::BlockSequenceStart => {
+            TokenType::BlockMappingStart { .. } | TokenType::BlockSequenceStart { .. } => {
                 block_columns.push(span.start.col());
                 continue;
             }
-            TokenType::BlockEnd => {
+            TokenType::BlockEnd { .. } => {
                 block_columns.pop();
                 continue;
             }
-            TokenType::FlowMappingStart | TokenType::FlowSequenceStart => flow_depth += 1,
-            TokenType::FlowMappingEnd | TokenType::FlowSequenceEnd => {
+            TokenType::FlowMappingStart { .. } | TokenType::FlowSequenceStart { .. } => flow_depth += 1,
+            TokenType::FlowMappingEnd { .. } | TokenType::FlowSequenceEnd { .. } => {
                 flow_depth = flow_depth.saturating_sub(1);
             }
-            TokenType::Scalar(ScalarStyle::Plain, value) => {
+            TokenType::Scalar { style: ScalarStyle::Plain { .. }, value, .. } => {
                 if flow_depth > 0 && (value.contains('?') || value.starts_with(':')) {
                     return error(start, problem::INDICATOR);
                 }
@@ -54,14 +54,18 @@ pub(super) fn first_error(text: &str, first_line: u32, dialect: Dialect) -> Opti
                 }
                 plain_indentation = Some(indentation);
             }
-            TokenType::Scalar(ScalarStyle::Literal | ScalarStyle::Folded, value) => {
+            TokenType::Scalar {
+                style: ScalarStyle::Literal { .. } | ScalarStyle::Folded { .. },
+                value,
+                ..
+            } => {
                 // Without a number in its header, the first line determines the block's indentation.
                 let header = text.get(gap.start..start).unwrap_or_default();
                 if value.trim_start_matches('\n').starts_with('\t') && !header.contains(char::is_numeric) {
                     return error(start, problem::STRAY_TAB);
                 }
             }
-            TokenType::Scalar(..) => {}
+            TokenType::Scalar { .. } => {}
             _ => continue,
         }
 
