@@ -136,7 +136,7 @@ fn list(text: &str) -> String {
 fn parse_and_validate_schema(text: &str) {
     let mut errors = 0;
     for document in yaml::documents(text) {
-        let value = document.root.map(|root| root.value).unwrap_or_default();
+        let value = document.root.map_or_default(|root| root.value);
         let word = |field: &str| value.get(field).and_then(serde_json::Value::as_str).unwrap_or_default();
         if let Some(kind) = Kind::of(word("apiVersion"), word("kind")) {
             errors += schema::check(kind, &value, usize::MAX).len();

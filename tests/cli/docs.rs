@@ -198,7 +198,7 @@ fn the_contracts_of_the_first_pages_have_distinct_names() {
 #[test]
 fn help_has_one_example_a_line() {
     for command in covenant::cli::args::Arguments::command().get_subcommands() {
-        let help = command.get_long_about().map(ToString::to_string).unwrap_or_default();
+        let help = command.get_long_about().map_or_default(ToString::to_string);
         let call = format!("covenant {} ", command.get_name());
         assert!(help.lines().all(|line| line.matches(&call).count() <= 1), "{help}");
     }

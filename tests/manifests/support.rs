@@ -102,7 +102,7 @@ pub(crate) fn text<'value>(value: &'value Value, pointer: &str) -> &'value str {
 
 /// Returns the array at a JSON pointer, or an empty slice if there is none.
 pub(crate) fn list<'value>(value: &'value Value, pointer: &str) -> &'value [Value] {
-    value.pointer(pointer).and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default()
+    value.pointer(pointer).and_then(Value::as_array).map_or_default(Vec::as_slice)
 }
 
 /// Returns the strings in the array at a JSON pointer.

@@ -115,7 +115,7 @@ fn prepare(flags: &Flags) -> Result<Command, Failure> {
 
     if io::stderr().is_terminal() {
         let Login { database, address, username, .. } = &login;
-        let route = tunnel.map(|tunnel| format!(" through {tunnel}")).unwrap_or_default();
+        let route = tunnel.map_or_default(|tunnel| format!(" through {tunnel}"));
         tell(format!("connecting to the database {database} on {address}{route} as {username}"));
     }
     Ok(command)

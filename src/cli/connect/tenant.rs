@@ -26,7 +26,7 @@ pub(super) fn read_login(server: &Server, namespace: &str, name: &str) -> Result
     let not_ready = why_not_ready(&stored.conditions);
 
     let Some(secret_name) = stored.secret_name else {
-        let reason = not_ready.map(|reason| format!(" ({reason})")).unwrap_or_default();
+        let reason = not_ready.map_or_default(|reason| format!(" ({reason})"));
         let remedy = if not_ready.is_some_and(is_being_created) {
             format!("it is being created. To wait for it, run: {status} --wait 2m")
         } else {

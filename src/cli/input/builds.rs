@@ -71,7 +71,7 @@ impl Kustomizations {
 fn patches(kustomization: &Path) -> HashSet<PathBuf> {
     let text = source::read(kustomization).unwrap_or_default();
     let root = yaml::documents(&text).next().and_then(|document| document.root.ok());
-    let value = root.map(|root| root.value).unwrap_or_default();
+    let value = root.map_or_default(|root| root.value);
     let lists = ["patches", "patchesStrategicMerge", "patchesJson6902"];
     let patches = lists.iter().filter_map(|list| value.get(list)?.as_array()).flatten();
     let paths = patches.filter_map(|patch| patch.get("path").unwrap_or(patch).as_str());

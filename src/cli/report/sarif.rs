@@ -76,7 +76,7 @@ fn rules() -> Vec<(String, Value)> {
     }
 
     let describe = |(id, meanings): (String, Vec<String>)| {
-        let short = meanings.first().map(String::as_str).unwrap_or_default();
+        let short = meanings.first().map_or_default(String::as_str);
         let help = format!("{}\n\nMore: covenant explain {id}", meanings.join("\n\n"));
         let rule = json!({"id": id, "shortDescription": message(short), "help": message(&help)});
         (id, rule)

@@ -11,7 +11,7 @@ impl Root {
         if self.unknowns.may_change_objects() {
             return;
         }
-        let by = self.deployers.first().map(|deployer| visible(&deployer.object)).unwrap_or_default();
+        let by = self.deployers.first().map_or_default(|deployer| visible(&deployer.object));
 
         for secret in self.resources.iter_mut().filter(|object| object.kind() == "Secret") {
             let Some(substitution) = secret.substitution.clone() else { continue };

@@ -183,7 +183,7 @@ pub(super) fn rejection(target: &Target, alternative: Option<String>, error: &Re
     let role = if target.kind.namespaced() { "covenant-tenant-editor" } else { "covenant-resource-admin" };
     match error.code() {
         Some(403) => {
-            let alternative = alternative.map(|step| format!(". Or {step}")).unwrap_or_default();
+            let alternative = alternative.map_or_default(|step| format!(". Or {step}"));
             Failure::new(
                 what,
                 format!(

@@ -162,7 +162,7 @@ fn refer_to_instances(subjects: &mut [Subject]) {
             instances_of_databases.insert(report.name.clone(), DatabaseView::of(object).instance().name);
         } else if *kind == Kind::PostgreSQLInstance && report.stored != ConditionStatus::True {
             let ready = conditions(object).into_iter().find(|condition| condition.type_ == READY);
-            let message = ready.map(|ready| ready.message).unwrap_or_default();
+            let message = ready.map_or_default(|ready| ready.message);
             let cause = message.split(NOTE_SEPARATOR).next().unwrap_or_default().trim_end_matches('.');
             if !cause.is_empty() {
                 causes.insert(report.name.clone(), cause.to_owned());

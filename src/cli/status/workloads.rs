@@ -36,7 +36,7 @@ pub(super) fn refusal(targets: &[String], namespace: Option<&str>, all_namespace
     let place = if all_namespaces {
         " -A".to_owned()
     } else {
-        namespace.map(|name| format!(" --namespace {}", quote(name))).unwrap_or_default()
+        namespace.map_or_default(|name| format!(" --namespace {}", quote(name)))
     };
     Some(Failure::new(
         format!("{kind}: this command shows only Covenant's own kinds, such as contracts and Tenants"),

@@ -126,7 +126,7 @@ fn dependents(
         // After a relist, enqueue every contract that depends on another contract. Deletions while the watch was down produce
         // no events.
         Event::InitDone => references.contracts_of_kind(CONTRACT),
-        _ => changed.map(of).unwrap_or_default(),
+        _ => changed.map_or_default(of),
     }
 }
 

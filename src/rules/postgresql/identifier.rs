@@ -58,7 +58,7 @@ pub(super) fn check(
                 "; use the database's name in PostgreSQL, which is under the key 'database' in the owning Tenant's Secret".to_owned()
             }
             Purpose::Database | Purpose::Role => {
-                proposal(name, |_| false, "db_").map(|name| format!(", for example '{name}'")).unwrap_or_default()
+                proposal(name, |_| false, "db_").map_or_default(|name| format!(", for example '{name}'"))
             }
         };
         let detail = format!("{}{advice}", texts::identifier());

@@ -46,7 +46,7 @@ pub(super) fn unready_tenants(&Scope { facts, rows, .. }: &Scope<'_>) -> Vec<Fin
             continue;
         }
 
-        let reason = reason.map(|reason| format!(" ({})", reason.as_str())).unwrap_or_default();
+        let reason = reason.map_or_default(|reason| format!(" ({})", reason.as_str()));
         let summary = format!("{tenant} is not Ready{reason}, and its {} is in use", row.secret);
         let remedy = format!(
             "see why, and what to do: covenant status {} --namespace {}",

@@ -123,7 +123,7 @@ pub(super) fn lists(&Manifest { object, reference, .. }: &Manifest<'_>) -> Vec<F
                 _ => continue,
             };
 
-            let below = container.map(|(group, index)| format!("/{group}/{index}")).unwrap_or_default();
+            let below = container.map_or_default(|(group, index)| format!("/{group}/{index}"));
             let field = format!("/{}{below}/{list}", path.join("/"));
             let items = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
             let names: BTreeSet<_> = items.iter().filter_map(|item| syntax.name_in(item)?.as_str()).collect();

@@ -112,8 +112,7 @@ fn maker_unknown(root: &Root, base: &BaseRoot, row: &Row<'_>) -> Option<Finding>
     let dropped = before.iter().map(|it| &it.secret).find(|secret| !named.contains(&secret.name));
     let remedy = "if a Secret is created outside these manifests, declare it with --made-elsewhere, or use --server to \
         look it up in your cluster";
-    let hint =
-        dropped.map(|dropped| format!(". {} no longer names {dropped}", user.object)).unwrap_or_default();
+    let hint = dropped.map_or_default(|dropped| format!(". {} no longer names {dropped}", user.object));
     let summary = format!("nothing in the input makes {}{hint}", needed(row, user));
     Some(Finding::note(ScanReason::MakerUnknown, &user.object, summary, remedy).about(row.secret, None))
 }

@@ -59,7 +59,7 @@ impl Content {
             registries: Registry::of_secret(&secret),
             suspicions: values::inspect(&secret),
             forms: if plausible_at.is_some() { forms(&secret) } else { BTreeMap::new() },
-            implausible: plausible_at.map(|now| implausible_keys(secret, now)).unwrap_or_default(),
+            implausible: plausible_at.map_or_default(|now| implausible_keys(secret, now)),
         }
     }
 }

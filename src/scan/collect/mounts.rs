@@ -50,7 +50,7 @@ impl<'a> Mounts<'a> {
 
     /// The pod template with only the volumes of `secret`, and those that are mounted inside them and so may hide a file.
     pub(crate) fn pod_for(&self, secret: &str) -> PodTemplate {
-        let own = self.volumes_of_secret.get(secret).map(Vec::as_slice).unwrap_or_default();
+        let own = self.volumes_of_secret.get(secret).map_or_default(Vec::as_slice);
         let mut names = own.to_vec();
 
         let mut pod = self.bare.clone();

@@ -127,7 +127,7 @@ impl User {
         let count = |pointer| object.pointer(pointer).and_then(Value::as_u64).unwrap_or_default();
         let is_running = count("/status/readyReplicas") + count("/status/numberReady") > 0
             || word_at(object, "/status/phase") == Some("Running");
-        let injection = workload.as_ref().map(|workload| workload.pod.injection.clone()).unwrap_or_default();
+        let injection = workload.as_ref().map_or_default(|workload| workload.pod.injection.clone());
         Some(Self { uses, is_running, workload, injection, ..Self::without_uses(object, reference) })
     }
 

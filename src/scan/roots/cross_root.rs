@@ -115,7 +115,7 @@ impl<'a> Lenders<'a> {
             }
 
             if !supply.lenders.is_empty() {
-                let others = self.borrowers.get(secret).map(Vec::as_slice).unwrap_or_default();
+                let others = self.borrowers.get(secret).map_or_default(Vec::as_slice);
                 let demand = Demand { user: root, index, others, roots: self.roots, rivals: &self.rivals };
                 let mut borrowed = per_cluster::borrow(self, &demand, secret, needs.get(secret), &supply);
                 borrowed.is_partial = foreign.get(secret).is_some_and(|it| it.unserved.is_some());

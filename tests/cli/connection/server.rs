@@ -75,7 +75,7 @@ impl Server {
                 Some(Reply::Error(code, retry_after)) => (code, retry_after, String::new()),
                 Some(Reply::Never) => continue,
             };
-            let header = retry_after.map(|seconds| format!("Retry-After: {seconds}\r\n")).unwrap_or_default();
+            let header = retry_after.map_or_default(|seconds| format!("Retry-After: {seconds}\r\n"));
             let response =
                 format!("HTTP/1.1 {code} \r\n{header}Content-Length: {}\r\n\r\n{body}", body.len());
             stream.write_all(response.as_bytes())?;

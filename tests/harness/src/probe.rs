@@ -156,11 +156,10 @@ async fn answer(
         server_name,
         host: header("host"),
         user_agent: header("user-agent"),
-        target: request.uri().path_and_query().map(ToString::to_string).unwrap_or_default(),
+        target: request.uri().path_and_query().map_or_default(ToString::to_string),
         review: Value::Null,
     };
-    let body =
-        request.into_body().collect().await.map(http_body_util::Collected::to_bytes).unwrap_or_default();
+    let body = request.into_body().collect().await.map_or_default(http_body_util::Collected::to_bytes);
     call.review = serde_json::from_slice(&body).unwrap_or_default();
     let review = call.review.clone();
     let before = {

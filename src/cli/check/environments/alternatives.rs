@@ -99,7 +99,7 @@ impl Environments {
         loans: &mut Loans<'_>,
     ) -> BTreeMap<(View, Vec<usize>), bool> {
         let borrower = Borrower::new(index, contents, pool);
-        let known = clusters.placements.get(index).map(|it| it.clusters.as_slice()).unwrap_or_default();
+        let known = clusters.placements.get(index).map_or_default(|it| it.clusters.as_slice());
         let mut views = BTreeMap::new();
         for cluster in known.iter().map(Some).chain(known.is_empty().then_some(None)) {
             let roots = cluster.map(|cluster| candidates.roots_in(cluster, Presence::Surely));

@@ -55,7 +55,7 @@ impl UnconfirmedSecrets {
         let mut finder = Finder { outlines, placed, namespace, facts: HashMap::new() };
         let mut all = Self::default();
         for (index, user, contract, secret, makers) in borrowing {
-            let others = borrowers.get(secret).map(Vec::as_slice).unwrap_or_default();
+            let others = borrowers.get(secret).map_or_default(Vec::as_slice);
             let demand = Demand { user, index, others, roots: outlines, rivals: &rivals };
             let unconfirmed = finder.find(&demand, secret, makers);
             all.0.entry(index).or_default().insert(contract.clone(), Rc::new(unconfirmed));

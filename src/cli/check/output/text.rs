@@ -92,7 +92,7 @@ fn heading(entry: &Entry) -> String {
         Some(kind) => format!("{kind} {}", entry.title()),
         None => format!("document {}", entry.document),
     };
-    let roots = entry.in_roots().map(|roots| format!(" ({})", printable(&roots))).unwrap_or_default();
+    let roots = entry.in_roots().map_or_default(|roots| format!(" ({})", printable(&roots)));
     format!("{}: {}{roots}{}", entry.position(entry.line), printable(&title), outcome(entry))
 }
 
@@ -145,7 +145,7 @@ fn finding_lines<'a>(entry: &Entry, finding: &'a Finding, style: Style) -> Vec<R
 
     let hint = finding.hint.as_deref().unwrap_or_default();
     let label = label(Some(finding.severity), style);
-    let field = finding.field.as_deref().map(|field| printable(field) + " ").unwrap_or_default();
+    let field = finding.field.as_deref().map_or_default(|field| printable(field) + " ");
     let subject = format!("{field}[{}]", finding.identifier());
     let text = format!("{:FINDING$}{label}{subject}", "");
     let taken = FINDING + STEP;
@@ -169,7 +169,7 @@ fn label(severity: Option<Severity>, style: Style) -> String {
 
 /// The position prefix of a problem, such as `web.yaml:7: `. Empty if the problem is about the whole object.
 fn position(entry: &Entry, part: &Part) -> String {
-    part.line.map(|_| entry.prefix(part)).unwrap_or_default()
+    part.line.map_or_default(|_| entry.prefix(part))
 }
 
 /// Joins the lines. A remedy that adjacent lines share is printed once, after the last of them.

@@ -7,7 +7,7 @@ use crate::cli::repository::resource::Resource;
 /// Argo CD ignores `source` if there are `sources`.
 pub(crate) fn sources(spec: &Node) -> &[Node] {
     match spec.items_at(&["sources"]) {
-        [] => spec.get("source").map(std::slice::from_ref).unwrap_or_default(),
+        [] => spec.get("source").map_or_default(std::slice::from_ref),
         sources => sources,
     }
 }

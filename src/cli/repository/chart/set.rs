@@ -71,7 +71,7 @@ fn with(old: Option<&Node>, steps: &[Step], value: Node) -> Node {
             map.with(key, with(map.get(key), rest, value))
         }
         Some((Step::Index(index), rest)) => {
-            let mut items = old.map(Node::items).unwrap_or_default().to_vec();
+            let mut items = old.map_or_default(Node::items).to_vec();
             items.resize(items.len().max(index + 1), value.with_value(Value::Null));
             if let Some(item) = items.get_mut(*index) {
                 *item = with(Some(item), rest, value.clone());

@@ -24,7 +24,7 @@ pub(crate) struct Absent<'a> {
 impl<'a> Absent<'a> {
     /// The paths of the values for which the dependency may have defaults, including those that its parent imports.
     pub(crate) fn paths_of_defaults(&self) -> Vec<Vec<&'a str>> {
-        let parent = self.path.split_last().map(|(_, parent)| parent).unwrap_or_default();
+        let parent = self.path.split_last().map_or_default(|(_, parent)| parent);
         let imports = self.dependency.entry.items_at(&["import-values"]).iter().map(|import| {
             let target = import.text_at(&["parent"]).split('.').filter(|key| !key.is_empty());
             parent.iter().copied().chain(target).collect()

@@ -82,7 +82,7 @@ pub(crate) fn may_bootstrap(object: &Resource) -> bool {
 /// Returns the path that `object` names, with its repository. `None` for a remote chart, or for a patch without a source.
 pub(crate) fn path(object: &Resource, origins: &Origins) -> Option<(Origin, String)> {
     let spec = object.node.get("spec")?;
-    let path_in = |settings: &Node| settings.get("path").map(within_source).unwrap_or_default();
+    let path_in = |settings: &Node| settings.get("path").map_or_default(within_source);
     match Kind::of(object)? {
         Kind::Kustomization => Some((origins.of_reference(spec.get("sourceRef")?), path_in(spec))),
         Kind::HelmRelease => {

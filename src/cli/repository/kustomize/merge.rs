@@ -77,8 +77,7 @@ fn map<'a>(old: Option<&Node>, patch: &'a Node, kind: Option<&str>) -> Result<Op
         _ => return Err(Mismatch(patch.nearest([DIRECTIVE]))),
     };
 
-    let untouched =
-        old.map(Node::entries).unwrap_or_default().iter().filter(|(key, _)| patch.get(key).is_none());
+    let untouched = old.map_or_default(Node::entries).iter().filter(|(key, _)| patch.get(key).is_none());
     let mut entries: Vec<_> = untouched.cloned().collect();
     for (key, change) in patch.entries().iter().filter(|(key, _)| **key != *DIRECTIVE) {
         let merged = value(old.and_then(|old| old.get(key)), change, kind, key)?;
@@ -102,7 +101,7 @@ fn list<'a>(
         _ => old,
     };
 
-    let old_items = old.map(Node::items).unwrap_or_default();
+    let old_items = old.map_or_default(Node::items);
     let key_of = |item: &Node| item.get(key).and_then(Node::scalar);
     let by_key: HashMap<_, _> =
         old_items.iter().rev().filter_map(|item| Some((key_of(item)?, item))).collect();

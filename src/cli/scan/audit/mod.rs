@@ -116,6 +116,6 @@ impl Audit {
         if !self.has_all_contracts || secret.is_anywhere() {
             return Audited::Unknown;
         }
-        Audited::Known(self.contracts.get(secret).map(|it| it.names.clone()).unwrap_or_default())
+        Audited::Known(self.contracts.get(secret).map_or_default(|it| it.names.clone()))
     }
 }

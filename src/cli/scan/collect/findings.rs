@@ -143,7 +143,7 @@ impl<'a> MergedFindings<'a> {
             kind: Some(object.kind.clone()),
             namespace: if object.namespace.is_empty() { None } else { Some(object.namespace.clone()) },
             name: Some(object.printable_name().to_owned()),
-            ..self.sources.get(&object.id).map(|source| Entry::at(&source.place)).unwrap_or_default()
+            ..self.sources.get(&object.id).map_or_default(|source| Entry::at(&source.place))
         }
     }
 

@@ -117,7 +117,7 @@ async fn write(
         )));
     }
 
-    let edited = found.map(|found| delivery.edited_keys(&found, &data)).unwrap_or_default();
+    let edited = found.map_or_default(|found| delivery.edited_keys(&found, &data));
     let written = if edited.is_empty() { Written::Secret } else { Written::OverEdits(edited) };
     let version =
         SecretVersion { uid: stored.uid.clone(), resource_version: stored.resource_version.clone() };

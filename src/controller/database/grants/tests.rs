@@ -120,7 +120,7 @@ impl Case {
 
     fn status(&self, report: Option<&GrantReport>) -> String {
         let entry = entries(&self.owner, &self.list(), report).pop();
-        entry.map(|entry| format!("{} {}", entry.state, entry.reason)).unwrap_or_default()
+        entry.map_or_default(|entry| format!("{} {}", entry.state, entry.reason))
     }
 }
 

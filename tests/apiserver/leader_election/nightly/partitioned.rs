@@ -174,7 +174,7 @@ fn until_settled(cluster: &Cluster, tenants: usize, released: usize) {
         }
         let live = items(cluster, &["postgresqltenants"]);
         let is_bound = |tenant: &&Value| {
-            let own = of.get(text(tenant, "/metadata/uid")).map(Vec::as_slice).unwrap_or_default();
+            let own = of.get(text(tenant, "/metadata/uid")).map_or_default(Vec::as_slice);
             let [one] = own else { return false };
             let agreed = text(tenant, "/status/databaseRef/uid") == text(one, "/metadata/uid");
             agreed && text(tenant, "/status/phase") == "Bound" && text(one, "/status/phase") == "Bound"

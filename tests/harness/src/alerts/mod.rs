@@ -42,7 +42,7 @@ fn expanded(template: &str, labels: &Value) -> String {
     let mut text = template.replace(in_namespace, &namespace.unwrap_or_default());
     if let Some((before, rest)) = text.split_once("{{ with $labels.tenant }}") {
         let (inside, after) = rest.split_once("{{ end }}").unwrap();
-        let inside = label("tenant").map(|tenant| inside.replace("{{ . }}", tenant)).unwrap_or_default();
+        let inside = label("tenant").map_or_default(|tenant| inside.replace("{{ . }}", tenant));
         text = format!("{before}{inside}{after}");
     }
     for label in ["kind", "name", "reason", "database", "tenant_namespace"] {

@@ -146,7 +146,7 @@ struct Broken;
 async fn answer_and_log(request: hyper::Request<Incoming>, shared: Shared) -> Result<Answer, Broken> {
     let (parts, body) = request.into_parts();
     let body = body.collect().await.map_err(|_| Broken)?.to_bytes();
-    let target = parts.uri.path_and_query().map(ToString::to_string).unwrap_or_default();
+    let target = parts.uri.path_and_query().map_or_default(ToString::to_string);
     if parts.method != Method::GET
         && lag::applies_to(&target)
         && !shared.plan.lock().unwrap().is_exempt_from_lag

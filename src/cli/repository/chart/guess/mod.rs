@@ -86,7 +86,7 @@ pub(crate) fn mark_unknown(
     for (chart, scope) in chart.enabled_charts(inputs.values) {
         let mut tracer = Tracer::new(inputs, &templates, &chart.folder, &scope);
         for file in chart.templates() {
-            let rendered = objects.get_mut(file).map(Vec::as_mut_slice).unwrap_or_default();
+            let rendered = objects.get_mut(file).map_or_default(Vec::as_mut_slice);
             if tracer.trace(file, 0).first_guess().is_none() {
                 // The deployer renders the same. So a Secret stays empty if only `lookup` would fill it.
                 for secret in rendered.iter_mut().filter(|object| is_empty_secret(object)) {

@@ -14,7 +14,7 @@ pub(crate) fn effect(database: &DatabaseView<'_>, surroundings: &Surroundings) -
         "this drops the database {:?} on {}{}, with all its data, for good.",
         database.spec.database.unwrap_or_default(),
         database.instance(),
-        surroundings.instance.as_ref().map(address).unwrap_or_default()
+        surroundings.instance.as_ref().map_or_default(address)
     )];
 
     let role = database.spec.login_role.unwrap_or_default();

@@ -38,7 +38,7 @@ impl Worker<'_> {
         let guests: Vec<_> = self.tenant.iter().flat_map(|owner| owner.grants.keys()).collect();
         for name in guests {
             let tenant = self.read_named_tenant(&name.namespace, &name.name).await?;
-            let mut names = known.guest(name).map(|guest| guest.databases.clone()).unwrap_or_default();
+            let mut names = known.guest(name).map_or_default(|guest| guest.databases.clone());
             names.extend(tenant.as_ref().and_then(Tenant::named_database));
             names.extend(tenant.as_ref().and_then(Tenant::recorded_database).map(str::to_owned));
 

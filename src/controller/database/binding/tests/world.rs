@@ -205,7 +205,7 @@ pub(super) fn put_claims(graph: &mut Graph, claims: Claims, own: Option<&Databas
 fn put_lease(graph: &mut Graph, name: &str, holder: Option<&Database>) {
     let lease = Lease {
         metadata: metadata(Resource::Lease, name, name),
-        holder: holder.map(|holder| holder.metadata.uid.clone()).unwrap_or_default(),
+        holder: holder.map_or_default(|holder| holder.metadata.uid.clone()),
         database: holder.map(|holder| holder.metadata.name.clone()),
     };
     graph.put(Object::Lease(lease.into()));

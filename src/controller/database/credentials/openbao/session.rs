@@ -174,7 +174,7 @@ impl Session {
             if let Some(token) = token {
                 request = request.header("x-vault-token", token.expose());
             }
-            let body = Full::from(body.map(Value::to_string).unwrap_or_default());
+            let body = Full::from(body.map_or_default(Value::to_string));
             let response = self.http.request(request.body(body)?).await?;
             let status = response.status().as_u16();
             let body = Limited::new(response.into_body(), REPLY_BYTES).collect().await?.to_bytes();

@@ -232,9 +232,7 @@ impl Objects {
                         _ => break,
                     },
                     Decision::Write(write) if write.name == StepName::RemoveDatabaseFinalizer => {
-                        return Some(Outcome::Gone(
-                            write.event.map(|event| event.message).unwrap_or_default(),
-                        ));
+                        return Some(Outcome::Gone(write.event.map_or_default(|event| event.message)));
                     }
                     Decision::Write(write) if let Some(object) = written(&store, &write) => {
                         drop(store.apply(object));
