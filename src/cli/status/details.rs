@@ -12,7 +12,6 @@ use crate::api::{Kind, names};
 use crate::cli::json::{name_of, namespace_of};
 use crate::cli::server::Server;
 use crate::cli::view::{DatabaseView, Target, TenantView, status_of};
-use crate::rules::facts::Lookup;
 
 /// The facts about one database or server. `None` stands for unknown or absent.
 #[derive(Debug, Default, Serialize)]
@@ -114,11 +113,12 @@ impl Details {
                 tenant: Some(qualified_name(&tenant.target)),
                 reclaim_policy: tenant.status.reclaim_policy.clone(),
                 policy_caveat: tenant.is_deleting.then_some(Caveat::Unconfirmed),
+                password_time: delivered_time(server, tenant),
                 is_import: tenant.status.imported,
                 ..Self::default()
             },
         };
-        Some(details.with_login(server, tenant))
+        Some(details.with_login(tenant))
     }
 
     fn read_for_database(server: &Server, database: &DatabaseView<'_>) -> Self {
@@ -128,26 +128,18 @@ impl Details {
             return Self { has_schedule: true, ..details };
         };
         match stored.as_ref().map(TenantView::of) {
-            Some(tenant) if database.is_bound_to(&tenant) => details.with_login(server, &tenant),
+            Some(tenant) if database.is_bound_to(&tenant) => details.with_login(&tenant),
             _ => details,
         }
     }
 
-    fn with_login(mut self, server: &Server, tenant: &TenantView<'_>) -> Self {
+    fn with_login(mut self, tenant: &TenantView<'_>) -> Self {
         let login = tenant.status.login.clone().unwrap_or_default();
         self.user =
             if login.username.is_empty() { tenant.status.login_role.clone() } else { Some(login.username) };
         self.secret = tenant.delivered_secret().map(str::to_owned);
         self.has_schedule = tenant.has_rotation_schedule();
         self.next_rotation_time = login.next_rotation_time.and_then(|time| time.parse().ok());
-        // A team may read its Secret, but not its Database. The annotation of an import tells only when it was stored.
-        if !self.is_import
-            && let Some(name) = &self.secret
-            && let Lookup::Found(secret) = server.secret(namespace_of(tenant.object), name)
-            && let Some(time) = secret.annotations.get(names::ROTATED_AT_ANNOTATION)
-        {
-            self.password_time = String::from_utf8_lossy(time.expose()).parse().ok();
-        }
         self
     }
 
@@ -205,6 +197,17 @@ impl Details {
             None => "not scheduled".to_owned(),
         }
     }
+}
+
+/// The time of the password in a Tenant's Secret, which a team may read although it may not read its Database.
+fn delivered_time(server: &Server, tenant: &TenantView<'_>) -> Option<Timestamp> {
+    // The annotation of an import tells only when its password was stored.
+    if tenant.status.imported {
+        return None;
+    }
+    let secret = server.secret(namespace_of(tenant.object), tenant.delivered_secret()?);
+    let time = secret.found()?.annotations.get(names::ROTATED_AT_ANNOTATION)?;
+    String::from_utf8_lossy(time.expose()).parse().ok()
 }
 
 fn address(instance: &Value) -> Option<String> {

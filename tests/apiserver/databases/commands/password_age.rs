@@ -100,6 +100,8 @@ fn the_time_follows_each_new_password_and_is_unknown_for_a_foreign_one() {
     world.restart_controllers();
     let refused = world.lab.until_reason(DATABASE, &database, "CredentialRefused");
     assert!(refused["status"]["passwordTime"].is_null(), "{refused:#}");
+    // The Tenant's Secret still has the time of the password that the server refuses.
+    world.run_covenant(&["status", &format!("pgdb/{database}")]).assert_prints("Password age: unknown");
 
     world.release("shop");
     world.run_covenant(&["revoke", &format!("pgdb/{database}"), "--yes"]).assert_code(0);
