@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use super::audit::text::{UNREFERENCED_COLUMNS, heading, unreferenced_rows};
+use super::audit::text::{OTHER_COLUMNS, tables};
 use super::report::{ScanReport, position};
 use super::text::{columns, counts, references, rest, rows};
 use crate::cli::exit::printable;
@@ -23,20 +23,21 @@ pub(crate) fn render(report: &ScanReport, all: bool) -> String {
     let mut budget = BUDGET;
     let findings = report.by_severity();
     let (findings, findings_left) = fit(findings.into_iter().map(|(entry, it)| item(entry, it)), &mut budget);
-    let (rows, rows_left) = fit(rows(report, all).iter().map(|cells| row(cells)), &mut budget);
-    let (others, others_left) = fit(unreferenced_rows(report).iter().map(|cells| row(cells)), &mut budget);
+    let (rows, mut rows_left) = fit(rows(report, all).iter().map(|cells| row(cells)), &mut budget);
 
     let mut text = format!("### covenant scan\n\n{}\n", counts(&report.summary));
     text.extend(references(report.summary.references).map(|line| format!("\n{line}\n")));
     text += &table(&columns(report), &rows);
     text.extend(rest(report, all).map(|rest| format!("\n{rest}\n")));
-    text.extend(heading(report).map(|heading| format!("\n{heading}\n")));
-    text += &table(&UNREFERENCED_COLUMNS, &others);
+    for others in tables(report) {
+        let (rows, left) = fit(others.rows.iter().map(|cells| row(cells)), &mut budget);
+        let _ = write!(text, "\n{}\n{}", others.heading, table(&OTHER_COLUMNS, &rows));
+        rows_left += left;
+    }
     text += &findings;
 
-    let left_out = [(findings_left, "finding"), (rows_left + others_left, "table row")]
-        .into_iter()
-        .filter(|(count, _)| *count > 0);
+    let left_out =
+        [(findings_left, "finding"), (rows_left, "table row")].into_iter().filter(|(count, _)| *count > 0);
     let left_out: Vec<_> = left_out.map(|(count, noun)| counted(count, noun)).collect();
     if !left_out.is_empty() {
         let left_out = left_out.join(" and ");

@@ -172,6 +172,9 @@ impl Facts {
         }
 
         self.users.pod_templates += usize::from(user.workload.is_some());
+        if self.settings.is_cluster {
+            self.cluster.named.extend(user.uses.iter().map(|used| used.secret.clone()));
+        }
         if !self.admit(object, &mut user, source) {
             return Collected { is_relevant: true, ..Collected::default() };
         }

@@ -3,10 +3,10 @@
 use harness::audit::audit;
 use harness::program::covenant;
 use harness::user::User;
-use harness::{cluster, days_ago, json_schema, namespace};
+use harness::{Finished as _, cluster, days_ago, json_schema, namespace};
 use serde_json::{Value, json};
 
-use super::kinds::{create, object};
+use super::kinds::{create, definition, free_form, object};
 
 const ROTATED_AT: &str = "secrets.codepop.tech/rotated-at";
 
@@ -53,6 +53,12 @@ fn shop(id: &str, rotated_at: &str) -> String {
 /// The lines of `text`, with one space between their words.
 fn squeezed(text: &str) -> String {
     text.lines().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ") + "\n").collect()
+}
+
+/// The names of those Secrets in a list of the JSON report that are in `namespace`.
+fn names<'a>(secrets: &'a Value, namespace: &str) -> Vec<&'a str> {
+    let own = secrets.as_array().unwrap().iter().filter(|it| it["namespace"] == namespace);
+    own.map(|it| it["name"].as_str().unwrap()).collect()
 }
 
 #[test]
@@ -134,5 +140,66 @@ fn what_may_not_be_listed_is_unknown() {
     for part in ["mail, mail-jobs unknown", "the Secrets without a reference, are unknown"] {
         assert!(text.contains(part), "{part}: {text}");
     }
+    assert_eq!(report.get("maybeUsed"), Some(&Value::Null));
     assert_eq!(report.get("unreferenced"), Some(&Value::Null));
+}
+
+#[test]
+fn no_secret_is_unreferenced_while_a_kind_may_not_be_listed() {
+    let namespace = &shop("partly-blind", &days_ago(40));
+    let rules = json!([{"apiGroups": ["", "apps", "secrets.codepop.tech"], "verbs": ["list"],
+        "resources": ["secrets", "statefulsets", "secretcontracts"]}]);
+    let user = User::new("without-deployments").with_rules(namespace, &rules);
+    let scan = |format: &str| {
+        let line = ["scan", "--server", "--all", "-n", namespace, "--as", &user.name, "-o", format];
+        covenant(cluster().kubeconfig(), &line, "")
+    };
+
+    let (text, report) = (scan("text"), scan("json").json());
+
+    text.assert_prints("6 other Secrets may be in use: some kinds could not be listed");
+    text.assert_stdout_lacks("No reference was found");
+    assert_eq!(
+        names(&report["maybeUsed"], namespace),
+        ["future", "garbled", "mail", "own", "plain", "spare"]
+    );
+    assert_eq!(report.get("unreferenced"), Some(&Value::Null));
+    assert_eq!(report["summary"].get("withoutContract"), Some(&Value::Null));
+}
+
+#[test]
+fn a_secret_that_any_object_names_is_not_unreferenced() {
+    let cluster = cluster();
+    let (first, second) = (&shop("named-a", &days_ago(40)), &shop("named-b", &days_ago(40)));
+    create(cluster, "default", &[definition("example.com", "ClusterMailer", "Cluster", free_form())]);
+    cluster.wait_for_definitions();
+    let pod = |name: &str, secret: &str| {
+        let container = json!({"name": "app", "image": "example.com/app",
+            "envFrom": [{"secretRef": {"name": secret, "optional": true}}]});
+        object("v1", "Pod", name, json!({"spec": {"serviceAccountName": "web", "containers": [container]}}))
+    };
+    let mut with_sidecar = pod("web-1", "future");
+    with_sidecar["metadata"]["ownerReferences"] = json!([{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web",
+        "uid": cluster.get("deployment", second, "web")["metadata"]["uid"], "controller": true}]);
+    let anywhere = json!({"spec": {"tokenSecretRef": {"name": "spare", "key": "token"}}});
+    let mailer = object("example.com/v1", "ClusterMailer", "main", anywhere);
+    create(cluster, second, &[with_sidecar, pod("migrate", "garbled"), mailer]);
+    let finished = r#"{"status": {"phase": "Succeeded"}}"#;
+    cluster
+        .kubectl(&["-n", second, "patch", "pod/migrate", "--subresource=status", "-p", finished])
+        .success();
+    let scan =
+        |format: &str| covenant(cluster.kubeconfig(), &["scan", "--server", "-A", "--all", "-o", format], "");
+
+    let report = scan("json").json();
+
+    assert_eq!(names(&report["secrets"], first), ["mail", "own", "plain", "spare"]);
+    assert_eq!(names(&report["unreferenced"], first), ["future", "garbled"]);
+    assert_eq!(names(&report["maybeUsed"], second), ["future", "garbled", "spare"]);
+    assert!(names(&report["unreferenced"], second).is_empty(), "{report:#}");
+    for format in ["text", "markdown"] {
+        scan(format)
+            .assert_prints("3 other Secrets may be in use: a finished object")
+            .assert_prints("No reference was found");
+    }
 }

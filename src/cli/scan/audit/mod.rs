@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, HashMap};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
 
-use self::report::{Audited, Unreferenced};
+use self::report::{Audited, OtherSecret};
 use super::report::ScanReport;
 use crate::api::names;
 use crate::api::secret_contract::EffectiveContract;
@@ -17,15 +17,17 @@ use crate::cli::json::{name_of, namespace_of};
 use crate::cli::server::Metadata;
 use crate::cli::view::TenantView;
 use crate::scan::SecretName;
+use crate::scan::collect::cluster::Cluster;
 
 /// A time that is further in the future is wrong, and must not make a Secret look new.
 const CLOCK_SKEW: SignedDuration = SignedDuration::from_mins(5);
 
-/// What the cluster's lists have shown. Add the contracts and the Tenants before the Secrets.
+/// What the cluster's lists have shown. Add the contracts and the Tenants, then the Secrets, and the users last.
 #[derive(Default)]
 pub(super) struct Audit {
     pub(super) has_all_contracts: bool,
     pub(super) has_all_secrets: bool,
+    has_all_users: bool,
     contracts: HashMap<SecretName, Contracts>,
     /// The Secrets of Tenants, each with whether its database is imported.
     delivered: HashMap<SecretName, bool>,
@@ -44,6 +46,8 @@ struct Listed {
     rotated_at: Option<Timestamp>,
     /// Whether it is of a kind to which objects do not refer.
     needs_no_reference: bool,
+    /// Whether an object names it, or may mean it.
+    is_named: bool,
 }
 
 impl Audit {
@@ -80,8 +84,16 @@ impl Audit {
         // A list of metadata lacks the Secret's type.
         let is_release = has_label("owner", "helm") && secret.name.starts_with("sh.helm.release.v1.");
         let is_token = metadata.annotations.contains_key("kubernetes.io/service-account.name");
-        self.secrets
-            .insert(secret.clone(), Listed { rotated_at, needs_no_reference: is_release || is_token });
+        let listed = Listed { rotated_at, needs_no_reference: is_release || is_token, is_named: false };
+        self.secrets.insert(secret.clone(), listed);
+    }
+
+    pub(super) fn add_users(&mut self, cluster: &Cluster) {
+        self.has_all_users = !cluster.has_unread_users;
+        for (secret, listed) in &mut self.secrets {
+            listed.is_named = cluster.named.contains(secret)
+                || cluster.named.contains(&SecretName::new(SecretName::ANY_NAMESPACE, &secret.name));
+        }
     }
 
     pub(super) fn complete(mut self, report: &mut ScanReport, now: Timestamp) {
@@ -89,7 +101,7 @@ impl Audit {
             Audited::from(listed.rotated_at.filter(|time| time.duration_since(now) <= CLOCK_SKEW))
         };
 
-        let mut is_count_known = self.has_all_contracts;
+        let mut is_count_known = self.has_all_contracts && self.has_all_users;
         let mut without_contract = 0;
         for secret in &mut report.secrets {
             let name = SecretName::new(&secret.namespace, &secret.name);
@@ -101,14 +113,22 @@ impl Audit {
         }
         report.summary.without_contract = is_count_known.then_some(without_contract).into();
 
-        let rest = std::mem::take(&mut self.secrets).into_iter().filter(|(_, it)| !it.needs_no_reference);
-        let unreferenced = rest.map(|(secret, listed)| Unreferenced {
-            contracts: self.contracts_of(&secret),
-            rotated_at: rotated_at(listed),
-            namespace: secret.namespace,
-            name: secret.name,
-        });
-        report.unreferenced = self.has_all_secrets.then(|| unreferenced.collect()).into();
+        let (mut maybe_used, mut unreferenced) = (Vec::new(), Vec::new());
+        for (secret, listed) in std::mem::take(&mut self.secrets) {
+            if listed.needs_no_reference {
+                continue;
+            }
+            let list =
+                if listed.is_named || !self.has_all_users { &mut maybe_used } else { &mut unreferenced };
+            list.push(OtherSecret {
+                contracts: self.contracts_of(&secret),
+                rotated_at: rotated_at(listed),
+                namespace: secret.namespace,
+                name: secret.name,
+            });
+        }
+        report.maybe_used = self.has_all_secrets.then_some(maybe_used).into();
+        report.unreferenced = (self.has_all_secrets && self.has_all_users).then_some(unreferenced).into();
         report.audited_at = Some(now);
     }
 

@@ -25,11 +25,11 @@ impl<T> From<Option<T>> for Audited<T> {
     }
 }
 
-/// A Secret to which the scan has found no reference. An operator may still read it.
+/// A Secret of the cluster that is not among those in use.
 #[derive(JsonSchema, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[schemars(deny_unknown_fields)]
-pub(crate) struct Unreferenced {
+pub(crate) struct OtherSecret {
     /// The Secret's namespace.
     pub(super) namespace: String,
     /// The Secret's name.

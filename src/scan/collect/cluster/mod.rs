@@ -39,6 +39,8 @@ pub(crate) struct Cluster {
     pub(crate) listed: BTreeSet<SecretName>,
     /// Secrets that an object outside the scan's scope uses or owns. They are never suggested in place of a missing one.
     pub(crate) reserved: BTreeSet<SecretName>,
+    /// The Secrets that any object names, including those that get no row, such as the Secrets of a finished Job.
+    pub(crate) named: BTreeSet<SecretName>,
     /// Whether some objects could not be read. Any Secret might then be in use.
     pub(crate) has_unread_users: bool,
     /// The makers of the input that fail in the cluster with the same spec, by `ObjectRef::id`.
