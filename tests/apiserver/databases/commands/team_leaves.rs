@@ -126,6 +126,24 @@ fn a_team_that_leaves_keeps_no_login_and_only_its_guests_lose_access() {
     assert_eq!(world.databases_and_roles("earlier"), (0, 0));
 }
 
+#[test]
+#[ignore = "slow"]
+fn an_outdated_status_does_not_let_the_steps_delete_a_tenant_that_drops_its_data() {
+    let world = World::new("leaves-outdated");
+    let lab = &world.lab;
+    let database = world.provision_database("orders");
+    lab.until(TENANT, "orders", "retained", |found| found["status"]["reclaimPolicy"] == "Retain");
+    world.kill();
+    lab.cluster().patch("pgdb", "", &database, &json!({"spec": {"reclaimPolicy": "Delete"}}));
+
+    let (_, delete) = &blocks(TEAM_LEAVES)[2];
+    let delete = delete.replace(" wait ", " wait --timeout=1s ").replace(" delete ", " delete --wait=false ");
+    let pasted = paste(&world, &format!("TEAM={}\n{delete}", lab.namespace));
+
+    assert!(lab.get(TENANT, "orders")["metadata"]["deletionTimestamp"].is_null(), "{pasted}");
+    pasted.assert_stderr_has("timed out");
+}
+
 mod nightly {
     use super::*;
 
