@@ -117,8 +117,8 @@ shop spare none 300d
 fn what_may_not_be_listed_is_unknown() {
     let namespace = &shop("blind", &days_ago(40));
     let rule = |group: &str, resource: &str| json!({"apiGroups": [group], "resources": [resource], "verbs": ["list"]});
-    let scan = |user: &str, other: Value| {
-        let user = User::new(user).with_rules(namespace, &json!([rule("apps", "deployments"), other]));
+    let scan = |user: &str, rules: Value| {
+        let user = User::new(user).with_cluster_rules(&rules);
         let run = |format: &str| {
             let line = ["scan", "--server", "--all", "-n", namespace, "--as", &user.name, "-o", format];
             covenant(cluster().kubeconfig(), &line, "")
@@ -126,17 +126,30 @@ fn what_may_not_be_listed_is_unknown() {
         (squeezed(&run("text").out), run("json").json())
     };
 
-    let (text, report) = scan("without-contracts", rule("", "secrets"));
-    for part in
-        ["Deployment/web unknown 40d", "spare unknown 300d", "in use (unknown how many have no contract);"]
-    {
+    let groups = [
+        "",
+        "apps",
+        "batch",
+        "networking.k8s.io",
+        "storage.k8s.io",
+        "database.ayatori.ddupan.top",
+        "external-secrets.io",
+    ];
+    let (text, report) = scan("without-contracts", json!(groups.map(|group| rule(group, "*"))));
+    for part in [
+        "Deployment/web unknown unknown",
+        "No reference was found",
+        "spare unknown unknown",
+        "in use (unknown how many have no contract);",
+    ] {
         assert!(text.contains(part), "{part}: {text}");
     }
     assert!(!text.contains(" none "), "{text}");
     assert_eq!(report["summary"].get("withoutContract"), Some(&Value::Null));
     assert_eq!(report["secrets"][0].get("contracts"), Some(&Value::Null));
 
-    let (text, report) = scan("without-secrets", rule("secrets.codepop.tech", "secretcontracts"));
+    let rules = json!([rule("apps", "deployments"), rule("secrets.codepop.tech", "secretcontracts")]);
+    let (text, report) = scan("without-secrets", rules);
     for part in ["mail, mail-jobs unknown", "the Secrets without a reference, are unknown"] {
         assert!(text.contains(part), "{part}: {text}");
     }

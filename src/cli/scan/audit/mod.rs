@@ -4,7 +4,7 @@
 pub(super) mod report;
 pub(super) mod text;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
@@ -17,17 +17,16 @@ use crate::cli::json::{name_of, namespace_of};
 use crate::cli::server::Metadata;
 use crate::cli::view::TenantView;
 use crate::scan::SecretName;
-use crate::scan::collect::cluster::Cluster;
 
 /// A time that is further in the future is wrong, and must not make a Secret look new.
 const CLOCK_SKEW: SignedDuration = SignedDuration::from_mins(5);
 
-/// What the cluster's lists have shown. Add the contracts and the Tenants, then the Secrets, and the users last.
+/// What the cluster's lists have shown. Add the contracts and the Tenants before the Secrets.
 #[derive(Default)]
 pub(super) struct Audit {
     pub(super) has_all_contracts: bool,
     pub(super) has_all_secrets: bool,
-    has_all_users: bool,
+    pub(super) has_all_users: bool,
     contracts: HashMap<SecretName, Contracts>,
     /// The Secrets of Tenants, each with whether its database is imported.
     delivered: HashMap<SecretName, bool>,
@@ -79,7 +78,9 @@ impl Audit {
         let may_be_import = self.delivered.get(secret).copied().unwrap_or(is_delivered);
         let chosen = self.contracts.get(secret).and_then(|it| it.annotation.as_deref());
         let declared = metadata.annotations.get(chosen.unwrap_or(names::ROTATED_AT_ANNOTATION));
-        let rotated_at = declared.and_then(|time| time.0).filter(|_| !may_be_import);
+        // A contract that was not listed may name another annotation.
+        let is_evidence = self.has_all_contracts && !may_be_import;
+        let rotated_at = if is_evidence { declared.and_then(|time| time.0) } else { None };
 
         // A list of metadata lacks the Secret's type.
         let is_release = has_label("owner", "helm") && secret.name.starts_with("sh.helm.release.v1.");
@@ -88,11 +89,11 @@ impl Audit {
         self.secrets.insert(secret.clone(), listed);
     }
 
-    pub(super) fn add_users(&mut self, cluster: &Cluster) {
-        self.has_all_users = !cluster.has_unread_users;
+    /// Call this after adding the Secrets.
+    pub(super) fn mark_named(&mut self, named: &BTreeSet<SecretName>) {
         for (secret, listed) in &mut self.secrets {
-            listed.is_named = cluster.named.contains(secret)
-                || cluster.named.contains(&SecretName::new(SecretName::ANY_NAMESPACE, &secret.name));
+            listed.is_named = named.contains(secret)
+                || named.contains(&SecretName::new(SecretName::ANY_NAMESPACE, &secret.name));
         }
     }
 
