@@ -6,7 +6,7 @@ use super::references::{CONTRACT, Referent, WEBHOOK_CONFIGURATION};
 use crate::api::names;
 use crate::api::secret_contract::EffectiveContract;
 use crate::cluster::injection;
-use crate::controller::ObjectName;
+use crate::objects::ObjectName;
 use crate::rules::facts::ContractFacts;
 
 impl Contracts {

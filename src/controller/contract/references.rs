@@ -6,7 +6,7 @@ use parking_lot::RwLock;
 use tokio::sync::watch;
 
 use crate::api::secret_contract::EffectiveContract;
-use crate::controller::ObjectName;
+use crate::objects::ObjectName;
 
 /// The kind of a Secret, as [`Referent::kind`] names it.
 pub(crate) const SECRET: &str = "Secret";

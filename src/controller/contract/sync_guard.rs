@@ -9,7 +9,7 @@ use crate::api::names::{GUARD_SYNCS_LABEL, SYNC_GUARD_POLICY, TENANT_SECRET_TYPE
 use crate::api::raw;
 use crate::api::secret_contract::EffectiveContract;
 use crate::cluster::objects;
-use crate::controller::ObjectName;
+use crate::objects::ObjectName;
 use crate::rules::facts::{ContractFacts, Lookup};
 
 const POLICIES: &str = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies";

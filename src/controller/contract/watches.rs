@@ -19,9 +19,9 @@ use super::references::{
 };
 use crate::api::{Kind, names};
 use crate::cluster::watch;
-use crate::controller::ObjectName;
 use crate::controller::runtime::engine::Trigger;
 use crate::controller::runtime::queue::Priority;
+use crate::objects::ObjectName;
 use crate::process::health::{Check, Checks};
 
 pub(crate) type Metadata = PartialObjectMeta<DynamicObject>;

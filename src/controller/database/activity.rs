@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 
-use super::objects::{ObjectKey, Resource};
 use crate::cluster::events::Events;
+use crate::objects::{ObjectKey, Resource};
 
 /// A retry counts as work if it is due within this time. That covers the first two steps of the backoff, so an object that
 /// keeps failing soon stops counting.

@@ -10,12 +10,12 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use super::controller::{DatabaseController, Shared};
-use super::objects::Resource;
 use super::reconcile::KindReconciler;
 use super::store::LOGIN_PAUSE;
 use super::{uninstall, watches};
 use crate::api::Kind;
 use crate::controller::runtime::{crds, engine};
+use crate::objects::Resource;
 use crate::process::health::Check;
 
 /// The reconciled kinds, in the order of [`Kind::POSTGRESQL`].

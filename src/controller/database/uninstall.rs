@@ -11,10 +11,10 @@ use serde_json::Value;
 use super::api::Api;
 use super::binding::Crds;
 use super::controller::Shared;
-use super::objects::{Metadata, Resource};
 use crate::api::names;
 use crate::cluster::objects;
 use crate::cluster::request::RequestError;
+use crate::objects::{Metadata, Resource};
 use crate::rules::facts::ReadFailure;
 
 /// How often to check whether a CRD has been deleted.

@@ -16,10 +16,10 @@ use serde_json::Value;
 use super::activity::Activity;
 use super::binding::Object;
 use super::controller::Shared;
-use super::objects::{Metadata, Resource, SecretVersion};
 use super::store::Store;
 use crate::api::{Kind, names, raw};
 use crate::cluster::watch;
+use crate::objects::{Metadata, Resource, SecretVersion};
 use crate::process::health::{Check, Checks};
 use crate::status::stored;
 

@@ -261,7 +261,7 @@ mod tests {
         metrics.certificate_step("IssueLeaf", "done");
         metrics.configuration_repaired("rules");
 
-        let name = crate::controller::ObjectName::new("team", "shop");
+        let name = crate::objects::ObjectName::new("team", "shop");
         let count = |kind, phase: &str, reason: &str| {
             let ready = serde_json::json!({"type": "Ready", "status": "False", "reason": reason});
             let object = serde_json::json!({"status": {"phase": phase, "conditions": [ready]}});

@@ -17,9 +17,9 @@ use crate::api::conditions::{
 };
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::{Kind, raw};
-use crate::controller::ObjectName;
 use crate::controller::problems::awaits_revocation;
 use crate::format::rfc3339;
+use crate::objects::ObjectName;
 use crate::process::metrics::{Labels, add};
 
 /// The metric labels of one object. Only known phases and reasons become labels, because users can write arbitrary text to a

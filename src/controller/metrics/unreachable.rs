@@ -14,7 +14,7 @@ use serde_json::Value;
 use super::find_condition;
 use crate::api::conditions::{DatabaseCondition, DatabaseReason, READY, ReachabilityReason};
 use crate::api::{Kind, raw};
-use crate::controller::ObjectName;
+use crate::objects::ObjectName;
 
 /// The gauge `covenant_unreachable_databases`. Clones share it.
 #[derive(Clone, Debug, Default)]

@@ -23,11 +23,11 @@ use self::classify::Urgency;
 pub(crate) use self::classify::{Status, awaits_revocation};
 use self::history::{Announcement, History};
 use self::subject::Subject;
-use super::ObjectName;
 use crate::api::conditions::READY;
 use crate::api::{Kind, raw};
 use crate::cluster::events::{self, Events, Importance};
 use crate::format::rfc3339;
+use crate::objects::ObjectName;
 use crate::process::clock;
 
 /// The most series for one kind in one namespace.

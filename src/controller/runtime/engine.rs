@@ -17,8 +17,8 @@ use super::retry;
 use crate::api::Kind;
 use crate::cluster::request::{FailureClass, RequestError};
 use crate::cluster::slow::SlowWrites;
-use crate::controller::ObjectName;
 use crate::controller::metrics::Metrics;
+use crate::objects::ObjectName;
 use crate::process::telemetry::milliseconds;
 use crate::rules::facts::ReadFailure;
 

@@ -2,7 +2,7 @@
 
 use crate::api::Kind;
 use crate::api::conditions::Condition;
-use crate::controller::ObjectName;
+use crate::objects::ObjectName;
 
 /// Logs a stored condition that still reports a problem or unfinished work after a reconcile.
 pub(crate) fn unresolved_condition(kind: Kind, object: &ObjectName, condition: &Condition) {

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::controller::ObjectName;
+use crate::objects::ObjectName;
 
 /// How long a routine reconcile can be postponed in favour of urgent ones.
 pub(crate) const LONGEST_DELAY: Duration = Duration::from_mins(5);

@@ -3,7 +3,7 @@
 
 use super::observation::{FormerAccess, Verification};
 use crate::api::conditions::{Condition, DatabaseCondition};
-use crate::controller::database::objects::{Database, REVOKED};
+use crate::objects::{Database, REVOKED};
 
 /// The cause of the hold on a Database without a Tenant, which this `verification` has verified.
 pub(super) fn cause(database: &Database, verification: &Verification) -> Option<FormerAccess> {

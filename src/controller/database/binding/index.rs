@@ -5,8 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use super::claims::ClaimKind;
 use super::graph::Object;
-use crate::controller::ObjectName;
-use crate::controller::database::objects::{ObjectKey, Resource, Target};
+use crate::objects::{ObjectKey, ObjectName, Resource, Target};
 
 /// An index key: a name or UID that an object has or refers to. Two objects can affect each other's reconciles only if they
 /// share a link.

@@ -12,7 +12,7 @@ use crate::api::conditions::InstanceReason;
 use crate::api::names;
 use crate::api::phases::InstancePhase;
 use crate::api::postgresql_instance::PostgreSQLInstanceStatus;
-use crate::controller::database::objects::{Instance, Tenant};
+use crate::objects::{Instance, Tenant};
 use crate::rules::commands;
 
 /// The CRD's length limits for `status.postgresqlVersion` (in bytes) and `status.systemIdentifier` (in characters).

@@ -15,7 +15,7 @@ use crate::api::phases::{DatabasePhase, InstancePhase, TenantPhase};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_instance::PostgreSQLInstanceStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
-use crate::controller::database::objects::{Database, Instance, Metadata, Tenant};
+use crate::objects::{Database, Instance, Metadata, Tenant};
 use crate::rules::conditions::{Wanted, merged, same_ignoring_time};
 
 pub(super) const LOGIN_VERIFIED: &str = DatabaseCondition::LoginVerified.as_str();

@@ -9,7 +9,7 @@ use crate::api::conditions::Condition;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::rotation::{LoginStatus, Requests};
-use crate::controller::database::objects::{Database, Metadata, Tenant};
+use crate::objects::{Database, Metadata, Tenant};
 
 impl Object {
     /// Keeps a `rotate` or `revoke` request from being lost if its annotation is reverted before a reconcile sees it. To do

@@ -5,7 +5,7 @@ use super::claims::{CLAIMS, Lease};
 use super::graph::{Graph, Object};
 use super::index::Link;
 use crate::api::conditions::DatabaseReason;
-use crate::controller::database::objects::{Database, Metadata, Resource, Tenant};
+use crate::objects::{Database, Metadata, Resource, Tenant};
 
 impl Database {
     /// Whether this Database is known to have no data: it was created for a Tenant, and that Tenant was deleted before

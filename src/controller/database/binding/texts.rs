@@ -24,7 +24,7 @@ use super::claims::{Claim, ClaimKind, ClaimState, Holder};
 use super::observation::WantedSecret;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::refs::TenantRef;
-use crate::controller::database::objects::{Database, Target, Tenant};
+use crate::objects::{Database, Target, Tenant};
 use crate::rules::{commands, text};
 
 /// The maximum number of bytes to quote from a server's message.

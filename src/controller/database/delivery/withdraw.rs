@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::api::{names, raw};
 use crate::cluster::objects;
 use crate::controller::database::binding::{Outcome, Withdrawal};
-use crate::controller::database::objects::Metadata;
+use crate::objects::Metadata;
 use crate::rules::facts::ReadFailure;
 
 /// The result of [`withdraw`].

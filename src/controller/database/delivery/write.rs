@@ -9,7 +9,7 @@ use crate::cluster::objects;
 use crate::cluster::request::RequestError;
 use crate::cluster::stored_secret::{self, StoredSecret};
 use crate::controller::database::credentials::secrets::{is_transient, role_binding_advice};
-use crate::controller::database::objects::SecretVersion;
+use crate::objects::SecretVersion;
 use crate::rules::facts::Lookup;
 
 /// Why a Tenant's Secret could not be delivered.

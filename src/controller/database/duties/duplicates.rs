@@ -7,8 +7,8 @@
 //! a cached start time would make a restart look like a clone.
 
 use crate::api::stored_phrases::NOT_IMPORTED;
-use crate::controller::database::objects::{Database, Instance};
 use crate::controller::database::server::ServerStart;
+use crate::objects::{Database, Instance};
 
 impl Database {
     /// Whether the two would share a database or a role if their Instances led to one server. Two imports may have one owner,

@@ -4,10 +4,10 @@ use jiff::Timestamp;
 
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::texts::AWAITS_LOGINS;
-use crate::controller::database::objects::Database;
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::server::CatalogRole;
 use crate::format::sql::identifier;
+use crate::objects::Database;
 use crate::rules::conditions::time;
 
 /// The start of the message for a revocation that has ended all access, but could not set a new password.

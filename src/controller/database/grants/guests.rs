@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::api::postgresql_tenant::grants::{Access, GrantReason};
-use crate::controller::ObjectName;
-use crate::controller::database::objects::{Database, Tenant};
+use crate::objects::{Database, ObjectName, Tenant};
 
 /// All that the objects say about the guests of one Database. A decision holds as long as this stays the same.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

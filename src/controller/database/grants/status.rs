@@ -7,8 +7,7 @@ use super::decide::Finding;
 use super::{GrantReport, Guest, GuestList, Obstacle};
 use crate::api::conditions::MAX_MESSAGE_BYTES;
 use crate::api::postgresql_tenant::grants::{Access, GrantReason, GrantState, GrantStatus, GuestName};
-use crate::controller::ObjectName;
-use crate::controller::database::objects::Tenant;
+use crate::objects::{ObjectName, Tenant};
 use crate::rules::text;
 
 /// Builds `status.grants` of the granting Tenant `owner`, sorted by guest. `report` is the result of the last check of the

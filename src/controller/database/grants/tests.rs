@@ -4,13 +4,12 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::api::postgresql_tenant::grants::Access::{ReadOnly, ReadWrite};
-use crate::controller::ObjectName;
-use crate::controller::database::objects::{Database, Tenant};
 use crate::controller::database::ownership::{self, Claimant, Evidence, Ownership};
 use crate::controller::database::server::{
     Catalog, CatalogDatabase, CatalogRole, DatabasePrivileges, GrantCatalog, GuestRole, Membership, Relation,
     Unshared,
 };
+use crate::objects::{Database, ObjectName, Tenant};
 use crate::rules::finding::Findings;
 
 fn object(namespace: &str, name: &str, uid: &str, spec: Value, status: Value) -> Value {

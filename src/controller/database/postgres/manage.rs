@@ -7,7 +7,8 @@ use super::inspect::query_catalog;
 use super::session::{LONG, SHORT, Session};
 use super::{PgError, statements};
 use crate::api::postgresql_database::ServerIdentity;
-use crate::controller::database::server::{CatalogDatabase, CatalogRole, Locale, replaced_marker};
+use crate::controller::database::server::{CatalogDatabase, CatalogRole, replaced_marker};
+use crate::objects::Locale;
 
 impl Session {
     /// Creates a login role with `marker` as its comment. Only a SCRAM verifier of the password is sent to the server.

@@ -12,8 +12,8 @@ use crate::api::refs::TenantRef;
 use crate::cluster::events::{self, Importance};
 use crate::controller::database::backend::{Change, Check, DeliveryAttempt, DutyRequest, Job, Report};
 use crate::controller::database::binding::{Delivery, Observation, SecretName, StepName, WantedSecret};
-use crate::controller::database::objects::{Database, Instance, Metadata, Tenant};
 use crate::controller::database::store::{Call, DatabaseCall, Decision, DeliveryResult};
+use crate::objects::{Database, Instance, Metadata, Tenant};
 
 /// A write to a Secret that ends within this time changes no condition.
 const SLOW_DELIVERY: Duration = Duration::from_secs(2);

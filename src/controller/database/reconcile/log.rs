@@ -3,8 +3,8 @@
 use super::KindReconciler;
 use crate::api::conditions::{ConditionStatus, DatabaseCondition, READY};
 use crate::controller::database::binding::Object;
-use crate::controller::database::objects::ObjectKey;
 use crate::controller::runtime::log;
+use crate::objects::ObjectKey;
 
 /// The conditions that report no problem while they are True.
 const HEALTHY_IF_TRUE: [&str; 3] =

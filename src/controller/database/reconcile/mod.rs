@@ -12,15 +12,14 @@ use std::time::{Duration, Instant};
 use super::api::Api;
 use super::binding::{Context, Crds, LiveReads, Object, Outcome, Read, SecretName, StepName, Tried, Write};
 use super::controller::Shared;
-use super::objects::{ObjectKey, Resource};
 use super::store::{Attempts, Decision};
 use crate::api::Kind;
 use crate::cluster::fair::Permit;
 use crate::cluster::repeat;
 use crate::cluster::request::RequestError;
-use crate::controller::ObjectName;
 use crate::controller::runtime::engine::{Next, Reconciler};
 use crate::controller::runtime::retry;
+use crate::objects::{ObjectKey, ObjectName, Resource};
 use crate::rules::facts::ReadFailure;
 
 /// The maximum number of steps (writes and backend calls) in one reconcile. Reaching it means that the planner is looping:

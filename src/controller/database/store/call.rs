@@ -5,7 +5,7 @@ use super::Store;
 use crate::controller::database::backend::Job;
 use crate::controller::database::binding::{Act, GrantFacts, Object, Observation, WantedSecret};
 use crate::controller::database::duties::{Namesake, Scope};
-use crate::controller::database::objects::{Database, Instance, Metadata, Tenant};
+use crate::objects::{Database, Instance, Metadata, Tenant};
 
 /// A call of the backend, with its inputs. The `epoch` counters show afterwards whether the result became stale during the call.
 #[derive(Debug)]

@@ -4,7 +4,7 @@
 //! backend has no credentials for it yet, and would take it for a server that is down.
 
 use super::{Affected, Store};
-use crate::controller::database::objects::{Database, Instance};
+use crate::objects::{Database, Instance};
 
 impl Store {
     /// Whether `database` is a new import, and the Instance of one of its namesakes has yet to be inspected.

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use super::database::DatabaseState;
 use super::{Affected, Store};
 use crate::controller::database::backend::Job;
-use crate::controller::database::objects::Resource;
+use crate::objects::Resource;
 
 /// The time for one routine login. With the login of the inspection, a server gets fewer than two a second.
 pub(crate) const LOGIN_PAUSE: Duration = Duration::from_millis(525);

@@ -12,9 +12,9 @@ use crate::api::conditions::InstanceReason;
 use crate::api::postgresql_tenant::grants::Access;
 use crate::controller::database::backend::{Inspection, Unusable};
 use crate::controller::database::binding::{InstanceObservation, LoginResult, Observation};
-use crate::controller::database::objects::{Database, Instance, Tenant, tenant_key};
 use crate::controller::database::ownership;
 use crate::controller::database::server::{Endpoint, ServerInfo, group_name, instance_notes, twin_name};
+use crate::objects::{Database, Instance, Tenant, tenant_key};
 use crate::process::clock;
 
 /// A server *flaps* if it has become unreachable more often than this within [`FLAP_WINDOW`].

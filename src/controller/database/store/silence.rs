@@ -10,8 +10,8 @@ use super::database::DatabaseState;
 use crate::api::conditions::{Condition, InstanceReason, READY};
 use crate::controller::database::backend::Inspection;
 use crate::controller::database::binding::{Observation, Silence};
-use crate::controller::database::objects::{Database, Instance};
 use crate::format::rfc3339;
+use crate::objects::{Database, Instance};
 
 /// Long enough for a restart or a failover.
 const LIMIT: SignedDuration = SignedDuration::from_mins(5);

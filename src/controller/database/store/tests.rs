@@ -13,11 +13,10 @@ use crate::api::conditions::{DatabaseReason, InstanceReason};
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::api::postgresql_tenant::rotation::Requests;
-use crate::controller::ObjectName;
 use crate::controller::database::backend::{Check, Inspection, Job, Unusable};
 use crate::controller::database::binding::{GrantFacts, LoginResult, Observation, Verification};
-use crate::controller::database::objects::Tenant;
 use crate::controller::database::server::{Endpoint, MarkedRole, ServerInfo};
+use crate::objects::{ObjectName, Tenant};
 use crate::rules::Installation;
 
 const MINUTE: Duration = Duration::from_mins(1);

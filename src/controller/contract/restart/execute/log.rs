@@ -3,7 +3,7 @@
 use super::Prepared;
 use crate::api::Kind;
 use crate::api::conditions::PodsReason;
-use crate::controller::ObjectName;
+use crate::objects::ObjectName;
 
 /// Logs one line for each workload: whether it restarts, waits or is blocked, and why.
 pub(super) fn decisions(contract: &ObjectName, prepared: &Prepared) {

@@ -11,8 +11,8 @@ use parking_lot::Mutex;
 
 use super::Waker;
 use crate::api::secret_contract::{Block, RestartState, WorkloadStatus};
-use crate::controller::ObjectName;
 use crate::controller::contract::references::{References, Referent};
+use crate::objects::ObjectName;
 
 /// The blocks of the contracts of one watch. A contract that neither blocks nor restarts anything takes no memory here.
 pub(crate) struct Peers {

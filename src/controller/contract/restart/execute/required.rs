@@ -7,9 +7,9 @@ use serde::Deserialize;
 
 use super::Pods;
 use crate::cluster::stored_secret::{self, StoredSecret};
-use crate::controller::ObjectName;
 use crate::controller::contract::references::{References, Referent, SECRET};
 use crate::controller::contract::restart::required::{Existing, Reads, Required};
+use crate::objects::ObjectName;
 
 /// How many Secrets are read at a time, which bounds how many are in memory.
 const AT_ONCE: usize = 4;

@@ -14,8 +14,8 @@ use jiff::Timestamp;
 use parking_lot::Mutex;
 
 use crate::api::secret_contract::{Content, RestartState, SecretContractStatus, WorkloadStatus};
-use crate::controller::ObjectName;
 use crate::controller::contract::restart::progress;
+use crate::objects::ObjectName;
 
 /// A channel that adds a contract to the work queue.
 pub(crate) type Waker = UnboundedSender<ObjectName>;

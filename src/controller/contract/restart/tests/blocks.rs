@@ -6,7 +6,7 @@ use super::*;
 use crate::api::conditions::PodsReason;
 use crate::api::names::{CONTRACTS_ANNOTATION, INJECT_LABEL};
 use crate::api::secret_contract::{Block, WorkloadStatus};
-use crate::controller::ObjectName;
+use crate::objects::ObjectName;
 use crate::rules::facts::{ContractFacts, Lookup, ReadFailure};
 use crate::rules::injection::Coverage;
 use crate::rules::secret_contract::state::{self, Report};

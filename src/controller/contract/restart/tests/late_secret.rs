@@ -2,7 +2,7 @@
 
 use super::super::observation::Observation;
 use super::*;
-use crate::controller::ObjectName;
+use crate::objects::ObjectName;
 use crate::rules::facts::{ContractFacts, Lookup, ReadFailure};
 use crate::rules::secret_contract::state::{self, Report};
 use crate::status::contract::of_report;

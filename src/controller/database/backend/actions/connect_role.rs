@@ -10,8 +10,8 @@ use crate::controller::database::backend::worker::Worker;
 use crate::controller::database::backend::worker::stop::Stop;
 use crate::controller::database::binding::Verification;
 use crate::controller::database::grants::open_schema;
-use crate::controller::database::objects::Database;
 use crate::controller::database::server::ConnectRole;
+use crate::objects::Database;
 
 impl Worker<'_> {
     /// Revokes CONNECT from the recorded role and ends its sessions, if the Instance no longer names it. This needs no login of

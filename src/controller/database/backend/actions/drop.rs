@@ -16,10 +16,10 @@ use crate::controller::database::backend::worker::stop::Stop;
 use crate::controller::database::duties::{
     DROP_STARTED, DropAction, DropBlockers, DropCause, Remains, Scope, is_data_gone, started_message,
 };
-use crate::controller::database::objects::Database;
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::{PgError, PgErrorKind, Session};
 use crate::controller::database::server::{drop_name, twin_name};
+use crate::objects::Database;
 use crate::process::clock;
 use crate::rules::conditions::{Wanted, merged};
 

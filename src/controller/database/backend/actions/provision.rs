@@ -9,9 +9,9 @@ use crate::controller::database::backend::worker::Worker;
 use crate::controller::database::backend::worker::stop::Stop;
 use crate::controller::database::credentials::{Credential, Stored};
 use crate::controller::database::duties::Creation;
-use crate::controller::database::objects::Database;
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::server::marker;
+use crate::objects::Database;
 use crate::rules::facts::Lookup;
 
 /// The Tenant repeats this message, so it does not name the other team's role.

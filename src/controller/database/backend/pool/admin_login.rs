@@ -9,9 +9,9 @@ use crate::api::postgresql_instance::effective::{AddressPolicy, DEFAULT_CA_KEY, 
 use crate::cluster::stored_secret::{self, StoredSecret};
 use crate::controller::database::backend::Unusable;
 use crate::controller::database::credentials::Password;
-use crate::controller::database::objects::Instance;
 use crate::controller::database::postgres::Login;
 use crate::controller::database::server::{Endpoint, redact};
+use crate::objects::Instance;
 use crate::rules::facts::Lookup;
 
 /// The endpoint of a PostgreSQL server, and the administrator's credentials for it.

@@ -20,9 +20,9 @@ use self::sessions::Sessions;
 use super::Unusable;
 use crate::api::conditions::InstanceReason;
 use crate::cluster::fair::{FairSemaphore, Permit};
-use crate::controller::database::objects::Instance;
 use crate::controller::database::ownership;
 use crate::controller::database::server::{ServerInfo, ServerStart};
+use crate::objects::Instance;
 
 const ORDINARY_PERMITS: usize = 2;
 /// The name of the queue in which server inspections wait for a connection. Most queues are named after namespaces. The

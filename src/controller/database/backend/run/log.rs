@@ -9,7 +9,7 @@ use crate::api::Kind;
 use crate::api::conditions::MAX_MESSAGE_BYTES;
 use crate::controller::database::backend::worker::stop::Stop;
 use crate::controller::database::duties::{Action, Cause, Creation, DropAction, Duties, Duty, GrantAction};
-use crate::controller::database::objects::Database;
+use crate::objects::Database;
 use crate::process::telemetry::milliseconds;
 use crate::rules::commands;
 

@@ -13,7 +13,7 @@ use crate::cluster::objects;
 use crate::controller::database::backend::Job;
 use crate::controller::database::binding::Object;
 use crate::controller::database::grants::GuestList;
-use crate::controller::database::objects::{Database, Instance, Metadata, Resource, Tenant};
+use crate::objects::{Database, Instance, Metadata, Resource, Tenant};
 use crate::rules::facts::Lookup;
 
 const fn failed(message: String) -> Stop {

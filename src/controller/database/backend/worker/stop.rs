@@ -4,9 +4,9 @@ use crate::api::conditions::DatabaseReason;
 use crate::api::names;
 use crate::controller::database::binding::Observation;
 use crate::controller::database::credentials::{CLUSTER_MOUNT, StoreError};
-use crate::controller::database::objects::Database;
 use crate::controller::database::postgres::{PgError, PgErrorKind};
 use crate::format::sql::identifier;
+use crate::objects::Database;
 
 /// The error that ends an attempt to provision, verify or drop a database.
 #[derive(Debug)]

@@ -4,9 +4,9 @@
 use super::Worker;
 use crate::controller::database::backend::pool::Connection;
 use crate::controller::database::credentials::Credential;
-use crate::controller::database::objects::Database;
 use crate::controller::database::postgres::{Login, PgError, Session};
 use crate::controller::database::server::twin_name;
+use crate::objects::Database;
 
 /// Whether `credential` names the owner role of `database`, or its twin, the second login role for rotations.
 pub(in super::super) fn is_login_of(database: &Database, credential: &Credential) -> bool {

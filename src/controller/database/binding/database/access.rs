@@ -8,7 +8,7 @@ use crate::api::stored_phrases;
 use crate::controller::database::binding::access::{AccessConditions, Comparison};
 use crate::controller::database::binding::context::Context;
 use crate::controller::database::binding::step::{Operation, Status, Step, StepName};
-use crate::controller::database::objects::Database;
+use crate::objects::Database;
 
 /// Plans the write of `status.duplicateOf` for an import that a controller before 0.2.0 has refused. It must precede the first
 /// check, which would accept the import if the other Database's Instance cannot be used.

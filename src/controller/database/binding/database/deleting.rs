@@ -14,7 +14,7 @@ use crate::controller::database::binding::texts;
 use crate::controller::database::duties::{
     Cause, DROP_STARTED, DropCause, Duty, Scope, Server, started_message,
 };
-use crate::controller::database::objects::Tenant;
+use crate::objects::Tenant;
 
 /// Plans the next step for a Database that is being deleted. The deletion is blocked while a Tenant uses or may use the
 /// Database, unless Covenant's CRDs are being deleted too. After that, `finalize` drops or retains the data.

@@ -15,8 +15,8 @@ use crate::controller::database::binding::graph::Graph;
 use crate::controller::database::binding::step::{Act, Operation, Status, Step, StepName};
 use crate::controller::database::binding::{pending, requests, texts};
 use crate::controller::database::duties::{self, Cause, ClusterView, Duties, Duty, Scope, Server, State};
-use crate::controller::database::objects::{Database, REVOKED};
 use crate::controller::database::server::Exposure;
+use crate::objects::{Database, REVOKED};
 
 /// Plans the next step for a Database.
 ///

@@ -4,8 +4,8 @@ use super::Planner;
 use crate::api::conditions::{AccessReason, Condition, DatabaseCondition, DatabaseReason};
 use crate::api::stored_phrases::{self, OTHER_ROLES_UNKNOWN};
 use crate::controller::database::binding::observation::Observation;
-use crate::controller::database::objects::Database;
 use crate::controller::database::server::{AccessWarning, Exposure};
+use crate::objects::Database;
 use crate::rules::commands;
 
 /// The warnings of an Available or Bound Database about access that Covenant has not granted. The caller adds the one about

@@ -6,7 +6,7 @@ use super::Planner;
 use crate::api::conditions::{Condition, ConditionStatus, DatabaseCondition};
 use crate::api::postgresql_tenant::grants::GrantReason;
 use crate::controller::database::duties::Duty;
-use crate::controller::database::objects::Database;
+use crate::objects::Database;
 use crate::rules::conditions::{Wanted, merged};
 
 const ENDING: &str = DatabaseCondition::GrantsEnding.as_str();

@@ -19,7 +19,7 @@ use crate::controller::database::binding::claims::ClaimState;
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{EventReason, Operation, Step, StepName, delete};
 use crate::controller::database::binding::texts;
-use crate::controller::database::objects::{Database, Tenant};
+use crate::objects::{Database, Tenant};
 
 /// Plans the next write for a Database with the `hand-back` annotation, which asks to give it to a recreated Tenant of the
 /// same name. That takes three writes: record the new Tenant in the status, remove the old `spec.tenantRef`, and set the new

@@ -14,7 +14,7 @@ use crate::controller::database::binding::graph::Graph;
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Step, StepName};
 use crate::controller::database::binding::texts;
-use crate::controller::database::objects::Database;
+use crate::objects::Database;
 
 /// Plans to write `tenant` to the Database's `status.tenantRef`, if the Database has no record of a Tenant. `tenant` is being
 /// deleted, and its status names this Database. Without the record, the Database could look unused afterwards, and another

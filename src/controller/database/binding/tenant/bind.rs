@@ -19,7 +19,7 @@ use crate::controller::database::binding::step::{
     Decided, EventReason, Step, StepName, add_finalizer, delete,
 };
 use crate::controller::database::binding::texts;
-use crate::controller::database::objects::Database;
+use crate::objects::Database;
 
 /// Plans the next step for a Tenant that `database` names in `spec.tenantRef`, but that has no `status.databaseRef` yet.
 ///

@@ -12,7 +12,7 @@ use crate::api::conditions::TenantReason;
 use crate::api::phases::TenantPhase;
 use crate::controller::database::binding::step::Decided;
 use crate::controller::database::binding::texts;
-use crate::controller::database::objects::Database;
+use crate::objects::Database;
 
 /// Plans the next step for a Tenant whose `status.databaseRef` names the Database `recorded`. The binding is valid only if
 /// that Database, and no other, names the Tenant in `spec.tenantRef`.

@@ -10,7 +10,7 @@ use crate::api::postgresql_tenant::grants::{GrantReason, GrantState, GrantStatus
 use crate::api::postgresql_tenant::requests::Request;
 use crate::controller::database::binding::step::{EventReason, Step, StepName};
 use crate::controller::database::grants::{ASK_THE_OWNER, Obstacle, entries};
-use crate::controller::database::objects::{Database, Tenant};
+use crate::objects::{Database, Tenant};
 use crate::rules::text::first_of;
 
 /// The maximum number of guests that one Event names.

@@ -37,7 +37,7 @@ use crate::api::names;
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::Source;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
-use crate::controller::database::objects::{Database, Metadata, Target, Tenant};
+use crate::objects::{Database, Metadata, Target, Tenant};
 
 /// The next step for a Tenant. A write that has failed in this reconcile is not planned again.
 pub(crate) fn plan(

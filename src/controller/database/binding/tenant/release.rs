@@ -21,7 +21,7 @@ use crate::controller::database::binding::database::{record_release, restore_ten
 use crate::controller::database::binding::observation::{Crds, Withdrawal};
 use crate::controller::database::binding::step::{Act, Step, StepName, delete, remove_finalizer};
 use crate::controller::database::binding::texts;
-use crate::controller::database::objects::Database;
+use crate::objects::Database;
 
 /// The writes that must succeed before the Tenant can be deleted.
 const REQUIRED_STEPS: [StepName; 3] =

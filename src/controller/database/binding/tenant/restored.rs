@@ -7,7 +7,7 @@ use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Step, StepName, delete};
 use crate::controller::database::binding::texts;
-use crate::controller::database::objects::Database;
+use crate::objects::Database;
 
 /// Discards a restored status. It describes the former Tenant: it names a Database that the new Tenant does not have, and a
 /// Secret that nobody has verified for it. The Tenant then waits for a hand-back like any other recreated Tenant.

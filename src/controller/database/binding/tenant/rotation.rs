@@ -16,8 +16,8 @@ use crate::controller::database::binding::observation::{Delivery, Observation};
 use crate::controller::database::binding::pending::{self, PendingChange};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::texts::{self, NOT_REVOKED};
-use crate::controller::database::objects::{Database, Tenant};
 use crate::controller::database::rotation::Waiting;
+use crate::objects::{Database, Tenant};
 use crate::rules::conditions::{Wanted, merged};
 
 const TYPE: &str = DatabaseCondition::RotationComplete.as_str();

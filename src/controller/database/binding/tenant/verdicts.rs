@@ -4,7 +4,7 @@
 //! server, a read of the Secret, or Covenant's own ending of the login. So a failure to look cannot make a Tenant Ready.
 
 use crate::api::conditions::{ConditionStatus, READY, TenantReason};
-use crate::controller::database::objects::Tenant;
+use crate::objects::Tenant;
 
 /// What is known about one part of a Tenant.
 #[derive(Clone, Debug, PartialEq, Eq)]

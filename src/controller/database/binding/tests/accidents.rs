@@ -8,7 +8,7 @@ use crate::api::conditions::ConditionStatus;
 use crate::controller::database::binding::{
     self, Context, Crds, Graph, Object, Observation, Operation, ReadyEvidence, Status, Step, Withdrawal,
 };
-use crate::controller::database::objects::{Database, Resource, Target, Tenant};
+use crate::objects::{Database, Resource, Target, Tenant};
 
 fn to_be_dropped() -> Database {
     Database { reclaim_policy: ReclaimPolicy::Delete, ..made().on_record("t1").attempted() }

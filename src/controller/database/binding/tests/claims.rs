@@ -11,7 +11,7 @@ use crate::controller::database::binding::claims::{
     ClaimKind, ClaimState, Holder, acquire_leases, lease_name,
 };
 use crate::controller::database::binding::{Graph, Lease, Object};
-use crate::controller::database::objects::{Database, Resource};
+use crate::objects::{Database, Resource};
 
 /// A Database with UID d5 whose database and role are named `goods` instead of `orders`.
 fn stranger() -> Database {

@@ -7,7 +7,7 @@ use crate::api::conditions::DatabaseReason;
 use crate::api::names;
 use crate::controller::database::binding::claims::{ClaimKind, lease_name};
 use crate::controller::database::binding::{Observation, Operation, Step};
-use crate::controller::database::objects::Resource;
+use crate::objects::Resource;
 
 #[test]
 fn status_records_the_tenant_and_instance_uids() {

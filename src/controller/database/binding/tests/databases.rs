@@ -5,7 +5,7 @@ use super::world::*;
 use crate::api::conditions::DatabaseReason;
 use crate::controller::database::binding::claims::ClaimState;
 use crate::controller::database::binding::{Observation, Operation, Status, Step};
-use crate::controller::database::objects::{Database, Tenant};
+use crate::objects::{Database, Tenant};
 
 macro_rules! scenarios {
     ($($name:ident: $world:expr => $step:expr;)+) => {

@@ -8,7 +8,7 @@ use super::world::*;
 use crate::api::names;
 use crate::controller::database::binding::Observation;
 use crate::controller::database::binding::claims::ClaimState;
-use crate::controller::database::objects::{Database, Tenant, tenant_database};
+use crate::objects::{Database, Tenant, tenant_database};
 
 /// A Tenant and a Database that were bound, and whose statuses were then both cleared.
 fn both_emptied() -> TenantWorld {

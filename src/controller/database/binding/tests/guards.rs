@@ -9,14 +9,13 @@ use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::grants::Access;
 use crate::api::postgresql_tenant::rotation::Requests;
-use crate::controller::ObjectName;
 use crate::controller::database::binding::claims::{ClaimKind, ClaimState, Lease, lease_name};
 use crate::controller::database::binding::observation::SharedDatabase;
 use crate::controller::database::binding::{
     self, Context, Crds, Delivery, Graph, Object, Observation, Operation, ReadyEvidence, Status, Step,
     Verification, Withdrawal,
 };
-use crate::controller::database::objects::{Database, Resource, Tenant};
+use crate::objects::{Database, ObjectName, Resource, Tenant};
 
 /// A graph in which the first Database holds its Leases.
 fn graph(tenants: &[&Tenant], databases: &[&Database]) -> Graph {

@@ -7,7 +7,7 @@ use crate::api::postgresql_database::ServerIdentity;
 use crate::api::refs::{TenantIdentity, TenantRef};
 use crate::controller::database::binding::claims::Lease;
 use crate::controller::database::binding::{Graph, Object, Observation, Operation, Status, StepName};
-use crate::controller::database::objects::{Database, Resource, Tenant};
+use crate::objects::{Database, Resource, Tenant};
 
 type Edit = fn(&mut Database);
 

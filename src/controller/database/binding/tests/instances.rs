@@ -7,7 +7,7 @@ use crate::api::names;
 use crate::controller::database::binding::{
     self, Crds, Graph, InstanceObservation, Object, Operation, Status, Step,
 };
-use crate::controller::database::objects::{Instance, Tenant};
+use crate::objects::{Instance, Tenant};
 
 fn protected() -> Instance {
     let mut instance = instance();

@@ -8,7 +8,7 @@ use super::model::Server;
 use super::simulation::Simulation;
 use crate::api::refs::DatabaseIdentity;
 use crate::controller::database::binding::{Operation, Status, StepName};
-use crate::controller::database::objects::Resource;
+use crate::objects::Resource;
 
 /// Returns the UID of the Tenant's Database if that Database is an unused duplicate. A duplicate has not been provisioned,
 /// and exists next to a Database that was retained from a former Tenant of the same name.

@@ -8,7 +8,7 @@ use crate::api::stored_phrases::LAST_SEEN;
 use crate::controller::database::binding::{
     self, Context, Delivery, Graph, LoginResult, Object, Observation, ReadyEvidence, Step, Verification,
 };
-use crate::controller::database::objects::Tenant;
+use crate::objects::Tenant;
 
 const OLD: &str = "the old advice";
 const CAUSE: &str = "the new cause";

@@ -2,11 +2,10 @@
 
 use serde_json::{Value, json};
 
-use crate::controller::ObjectName;
 use crate::controller::database::binding::graph::{Graph, Object};
 use crate::controller::database::binding::live::{LiveReads, Read};
 use crate::controller::database::binding::step::{self, StepName};
-use crate::controller::database::objects::Resource;
+use crate::objects::{ObjectName, Resource};
 use crate::rules::Installation;
 
 fn object(resource: Resource, name: &str, version: &str, spec: &Value) -> Object {

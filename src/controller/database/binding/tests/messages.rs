@@ -17,7 +17,7 @@ use crate::api::postgresql_tenant::rotation::Requests;
 use crate::controller::database::binding::{
     Crds, Delivery, Graph, InstanceObservation, Observation, Operation, Step, Verification, texts,
 };
-use crate::controller::database::objects::{Database, Tenant};
+use crate::objects::{Database, Tenant};
 
 const SNAPSHOT: &str = "src/controller/database/binding/tests/messages.txt";
 

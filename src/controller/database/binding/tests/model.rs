@@ -7,9 +7,7 @@ use serde_json::{Value, json};
 
 use super::build::instance;
 use crate::controller::database::binding::{Graph, Lease, Object, Operation, Outcome, Read, Status};
-use crate::controller::database::objects::{
-    Database, Instance, Metadata, ObjectKey, Resource, Target, Tenant,
-};
+use crate::objects::{Database, Instance, Metadata, ObjectKey, Resource, Target, Tenant};
 use crate::rules::finding::Findings;
 
 /// The objects in the simulated API server. Tenants are keyed by `namespace/name`, all others by name.

@@ -11,9 +11,9 @@ use crate::controller::database::binding::{
     StepName, Withdrawal,
 };
 use crate::controller::database::duties::{DROP_STARTED, DropBlocker, DropBlockers, Duties, Remains, Server};
-use crate::controller::database::objects::{Database, Resource, Target, Tenant, tenant_database};
 use crate::controller::database::ownership::{Claimant, Evidence, decide};
 use crate::controller::database::server::{Catalog, CatalogDatabase, CatalogRole, marker};
+use crate::objects::{Database, Resource, Target, Tenant, tenant_database};
 
 fn graph(database: &Database, tenant: Option<&Tenant>) -> Graph {
     let mut graph = Graph::default();

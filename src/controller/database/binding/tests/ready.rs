@@ -8,7 +8,7 @@ use crate::api::postgresql_tenant::rotation::Requests;
 use crate::controller::database::binding::{
     Act, Delivery, LoginResult, Observation, Operation, ReadyEvidence, Status, Step,
 };
-use crate::controller::database::objects::Tenant;
+use crate::objects::Tenant;
 
 /// The Ready condition in the stored status.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -9,8 +9,8 @@ use crate::api::postgresql_tenant::rotation::{LoginStatus, RotationPolicy};
 use crate::controller::database::binding::{
     Delivery, LoginResult, Observation, Operation, Status, Step, Verification,
 };
-use crate::controller::database::objects::{Database, Tenant};
 use crate::controller::database::rotation::Waiting;
+use crate::objects::{Database, Tenant};
 
 const TYPE: &str = "RotationComplete";
 const COMPLETE: &str = "Complete: Of this tenant's roles, only the one in the Secret can log in.";

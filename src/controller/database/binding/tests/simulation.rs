@@ -6,12 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::build::now;
 use super::model::Server;
 use super::world::{after_check, database_step, plan_instance};
-use crate::controller::ObjectName;
 use crate::controller::database::binding::{
     self, Context, Crds, Graph, InstanceObservation, LiveReads, Object, Observation, Operation, Outcome,
     Read, ReadyEvidence, Step, StepName, Tried, Verification, Withdrawal, Write,
 };
-use crate::controller::database::objects::{Database, ObjectKey, Resource};
+use crate::objects::{Database, ObjectKey, ObjectName, Resource};
 
 /// A seeded random number generator, so that failures are reproducible.
 pub(super) struct Random(u64);

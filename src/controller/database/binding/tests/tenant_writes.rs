@@ -10,7 +10,7 @@ use crate::controller::database::binding::claims::ClaimState;
 use crate::controller::database::binding::{
     Delivery, Observation, Operation, Outcome, Status, Step, StepName, Withdrawal,
 };
-use crate::controller::database::objects::{Database, Resource};
+use crate::objects::{Database, Resource};
 use crate::rules::Installation;
 
 /// Returns the scenario with the step's status write applied to its Tenant.

@@ -7,7 +7,7 @@ use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::refs::{DatabaseIdentity, TenantIdentity, TenantRef};
-use crate::controller::database::objects::{Target, Tenant};
+use crate::objects::{Target, Tenant};
 
 const TENANTS: [&str; 4] = ["a/orders", "a/bills", "b/orders", "b/mail"];
 const DATABASES: [&str; 2] = ["legacy", "other"];

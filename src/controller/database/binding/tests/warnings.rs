@@ -12,8 +12,8 @@ use crate::api::texts::AWAITS_LOGINS;
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::{Observation, Operation, Status, Step, StepName, pending, texts};
 use crate::controller::database::duties::login_advice;
-use crate::controller::database::objects::Database;
 use crate::controller::database::server::{Exposure, ExposureFacts, RelatedRoles};
+use crate::objects::Database;
 
 fn verified_database() -> Database {
     let mut database = made().on_record("t1").attempted();

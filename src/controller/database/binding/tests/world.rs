@@ -10,7 +10,7 @@ use crate::controller::database::binding::{
     ReadyEvidence, Step, Tried, Withdrawal,
 };
 use crate::controller::database::duties::{Duties, Server};
-use crate::controller::database::objects::{Database, Instance, Resource, Tenant};
+use crate::objects::{Database, Instance, Resource, Tenant};
 
 /// The states of the two Leases that reserve the database name and the role name `orders` on the test Instance.
 pub(super) type Claims = [ClaimState; 2];

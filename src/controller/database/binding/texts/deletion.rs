@@ -8,8 +8,8 @@ use crate::api::names;
 use crate::api::refs::TenantRef;
 use crate::api::stored_phrases::{DROP_PENDING, after_drop_warning, has_drop_warning};
 use crate::controller::database::duties::Spared;
-use crate::controller::database::objects::Database;
 use crate::format::sql::identifier;
+use crate::objects::Database;
 use crate::rules::{commands, text};
 
 pub(crate) const DROP_QUEUED: &str = "Covenant has no connection to the server yet";

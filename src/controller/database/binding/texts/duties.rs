@@ -3,7 +3,7 @@
 use super::deletion::with_abandon_command;
 use crate::api::conditions::PasswordChangeReason;
 use crate::controller::database::binding::pending::PendingChange;
-use crate::controller::database::objects::Database;
+use crate::objects::Database;
 use crate::rules::commands;
 
 pub(crate) const NOT_REVOKED: &str = "the revocation is not done, and the old password may still work";

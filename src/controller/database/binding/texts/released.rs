@@ -6,7 +6,7 @@ use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::refs::TenantRef;
 use crate::api::stored_phrases::NEVER_READY;
-use crate::controller::database::objects::{Database, REVOKED};
+use crate::objects::{Database, REVOKED};
 
 /// The message of a Released Database that is about to get `status`. `is_awaited` is true if a new Tenant of the same name is
 /// waiting for it. `finding` is what the last check has found wrong on the server.

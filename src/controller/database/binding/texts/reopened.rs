@@ -4,7 +4,7 @@ use super::{AVAILABLE, NAMES};
 use crate::api::postgresql_database::reservation::Reservation;
 use crate::api::stored_phrases::ADMITS_NOBODY;
 use crate::controller::database::binding::observation::FormerAccess;
-use crate::controller::database::objects::Database;
+use crate::objects::Database;
 use crate::rules::text;
 
 /// The message of an Available Database, without its notes. Like that of an unfinished drop, it only names the command.

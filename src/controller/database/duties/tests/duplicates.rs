@@ -1,8 +1,8 @@
 //! Which Databases are duplicates, for each combination of names and of answers from their servers.
 
 use super::*;
-use crate::controller::database::objects::Instance;
 use crate::controller::database::server::ServerStart;
+use crate::objects::Instance;
 
 const IMPORT: &str = "Import";
 const PROVISION: &str = "Provision";

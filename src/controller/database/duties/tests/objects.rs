@@ -9,9 +9,9 @@ use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::controller::database::backend::{Inspection, Unusable};
 use crate::controller::database::binding::{Context, Crds, Operation, Status, StepName, Withdrawal, Write};
-use crate::controller::database::objects::{Instance, Metadata};
 use crate::controller::database::server::ServerInfo;
 use crate::controller::database::store::{Attempts, Call, Decision, Store};
+use crate::objects::{Instance, Metadata};
 
 #[derive(Clone)]
 struct Objects {

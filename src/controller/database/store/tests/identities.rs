@@ -1,7 +1,7 @@
 //! A cached result counts only for the very object that it is about.
 
 use super::*;
-use crate::controller::database::objects::SecretVersion;
+use crate::objects::SecretVersion;
 
 #[test]
 fn a_recreated_object_gets_no_result_of_its_predecessor() {

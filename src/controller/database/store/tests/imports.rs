@@ -4,7 +4,7 @@ use super::*;
 use crate::api::names;
 use crate::cluster::fake_api::merged;
 use crate::controller::database::binding::Crds;
-use crate::controller::database::objects::Database;
+use crate::objects::Database;
 
 fn import_key() -> ObjectKey {
     Resource::Database.key("import")

@@ -6,7 +6,7 @@ use crate::cluster::fake_api::{self, CUSTOM_FAILURES, FAILURES, FakeApi, merged}
 use crate::controller::database::binding::{WantedSecret, Withdrawal};
 use crate::controller::database::credentials::Entry;
 use crate::controller::database::delivery::{DeliveryError, ExternalSecret, is_name_taken, sync, withdraw};
-use crate::controller::database::objects::{self, Resource};
+use crate::objects::{self, Resource};
 
 const SECRET: &str = "secrets/main-orders-postgresql";
 const EXTERNAL: &str = "externalsecrets/external";

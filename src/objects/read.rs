@@ -4,7 +4,7 @@
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::{Database, Instance, Metadata, Resource, Target, Tenant, grants};
+use super::{Database, Instance, Locale, Metadata, Resource, Target, Tenant, grants};
 use crate::api::postgresql_database::deletion::is_marked_for_drop;
 use crate::api::postgresql_database::effective::{EffectiveDatabase, ReclaimPolicy, Source};
 use crate::api::postgresql_database::reservation::Reservation;
@@ -15,7 +15,6 @@ use crate::api::postgresql_tenant::effective::{EffectiveTenant, TenantSource};
 use crate::api::postgresql_tenant::rotation::{Requests, RotationPolicy};
 use crate::api::refs::TenantRef;
 use crate::api::{names, raw};
-use crate::controller::database::server::Locale;
 use crate::rules::finding::{Finding, Findings};
 use crate::rules::id::RuleId;
 use crate::status;

@@ -5,11 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Deserialize as _;
 use serde_json::Value;
 
-use super::{Database, Tenant};
+use super::{Database, ObjectName, Tenant};
 use crate::api::postgresql_database::FormerPassword;
 use crate::api::postgresql_tenant::grants::{Access, Grant, GrantState, GrantStatus};
 use crate::api::raw;
-use crate::controller::ObjectName;
 
 /// The values of a Database's `status.formerPassword`.
 pub(crate) const REVOKED: &str = FormerPassword::Revoked.as_str();

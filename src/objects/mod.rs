@@ -2,6 +2,7 @@
 
 mod database;
 mod grants;
+mod name;
 mod read;
 mod requests;
 mod status;
@@ -10,6 +11,7 @@ mod tenant;
 use std::collections::BTreeMap;
 
 pub(crate) use self::grants::{INHERITED, REVOKED};
+pub use self::name::ObjectName;
 pub(crate) use self::read::annotation;
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::postgresql_database::reservation::Reservation;
@@ -21,8 +23,6 @@ use crate::api::postgresql_tenant::grants::Access;
 use crate::api::postgresql_tenant::rotation::{Requests, RotationPolicy};
 use crate::api::refs::TenantRef;
 use crate::api::{Kind, names};
-use crate::controller::ObjectName;
-use crate::controller::database::server::Locale;
 
 /// Identifies one version of a Tenant's Secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -108,6 +108,22 @@ impl Metadata {
             (Ok(version), Ok(other)) => version > other,
             _ => self.resource_version != other.resource_version,
         }
+    }
+}
+
+/// The locale and encoding of a new database. `None` selects the server's default.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Locale {
+    /// The name of the locale.
+    pub name: Option<String>,
+    /// The name of the encoding.
+    pub encoding: Option<String>,
+}
+
+impl Locale {
+    /// Whether both the locale and the encoding are left to the server's default.
+    pub(crate) const fn is_default(&self) -> bool {
+        self.name.is_none() && self.encoding.is_none()
     }
 }
 
