@@ -1,11 +1,11 @@
 //! What a Database's spec and status say about its Tenant, its Instance and its deletion.
 
-use super::{Database, Instance, Metadata, Target, Tenant};
+use super::{Database, Instance, Metadata, ObjectName, Target, Tenant};
 use crate::api::names;
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::Release;
 use crate::api::postgresql_database::deletion::{Deletion, Effect};
-use crate::api::postgresql_database::effective::Source;
+use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
 use crate::api::refs::TenantRef;
 
 impl Database {
@@ -24,6 +24,15 @@ impl Database {
         self.tenant_ref.as_ref().is_some_and(|bound| bound.uid == tenant_uid)
     }
 
+    /// Whether both refer to each other. After a restore, the names match and the UIDs do not.
+    pub(crate) fn is_bound_to(&self, tenant: &Tenant) -> bool {
+        self.is_assigned_to(&tenant.metadata.uid) && tenant.records(self)
+    }
+
+    pub(crate) fn has_delete_policy(&self) -> bool {
+        self.reclaim_policy == ReclaimPolicy::Delete
+    }
+
     /// The Tenant in `status.tenantRef`.
     pub(crate) fn recorded_tenant(&self) -> Option<TenantRef> {
         self.status.tenant_ref.as_ref().filter(|record| !record.uid.is_empty()).map(TenantRef::from)
@@ -32,6 +41,11 @@ impl Database {
     /// `status.release`, if it names the Tenant with this UID.
     pub(crate) fn release_of(&self, uid: &str) -> Option<&Release> {
         self.status.release_of(uid)
+    }
+
+    /// The record of the deletion of the Tenant in `spec.tenantRef`.
+    pub(crate) fn release_of_holder(&self) -> Option<&Release> {
+        self.release_of(&self.tenant_ref.as_ref()?.uid)
     }
 
     /// Whether the status has this phase for the current generation.
@@ -95,7 +109,14 @@ impl Database {
         let Metadata { namespace, name, uid, .. } = &tenant.metadata;
         let is_former =
             |former: &TenantRef| former.namespace == *namespace && former.name == *name && former.uid != *uid;
-        let is_asked_for = match &tenant.target {
+        self.is_asked_for_by(tenant)
+            && !self.metadata.is_deleting
+            && self.tenant_ref.as_ref().is_some_and(is_former)
+    }
+
+    /// Whether the spec of `tenant` describes this Database.
+    pub(crate) fn is_asked_for_by(&self, tenant: &Tenant) -> bool {
+        match &tenant.target {
             Target::Provision { instance, database, login_role } => {
                 self.is_dynamic()
                     && self.source == Source::Provision.as_str()
@@ -104,9 +125,7 @@ impl Database {
             }
             Target::Existing { name } => self.metadata.name == *name,
             Target::Invalid => false,
-        };
-
-        is_asked_for && !self.metadata.is_deleting && self.tenant_ref.as_ref().is_some_and(is_former)
+        }
     }
 
     /// The UID of the Database's previous Tenant, if that Tenant had the same namespace and name as the current one.
@@ -117,28 +136,26 @@ impl Database {
         is_namesake.then_some(&former.uid)
     }
 
-    /// Who had the data before, if the Database has no Tenant now: the UID of its last Tenant, or else that of the Database
-    /// that it has taken over. That team's access must end before another Tenant gets the data.
-    pub(crate) fn former_holder(&self) -> Option<&str> {
-        self.former_team().filter(|_| self.tenant_ref.is_none())
+    /// The record of the last Tenant's deletion. A re-opening moves it to another field, but does not change it.
+    pub(crate) fn latest_release(&self) -> Option<&Release> {
+        self.status.release.as_ref().or(self.status.last_release.as_ref())
     }
 
-    /// The value of `access-checked` that ends a hold.
-    pub(crate) fn former_team(&self) -> Option<&str> {
-        let release = self.status.release.as_ref().or(self.status.last_release.as_ref());
-        let annotated = self.last_tenant.as_ref().map(|(_, uid)| uid.as_str());
-        release.and_then(Release::tenant_uid).or(annotated).or(self.former_uid.as_deref())
+    /// The Tenant in [`Self::latest_release`].
+    pub(crate) fn released_tenant(&self) -> Option<ObjectName> {
+        let tenant = self.latest_release()?.tenant_ref.as_ref()?;
+        Some(ObjectName::new(&tenant.namespace, &tenant.name))
     }
 
     /// `namespace/name` from `spec.tenantRef`.
     pub(crate) fn tenant_name(&self) -> Option<String> {
-        self.tenant_ref.as_ref().map(|tenant| format!("{}/{}", tenant.namespace, tenant.name))
+        Some(ObjectName::of_tenant(self.tenant_ref.as_ref()?).to_string())
     }
 
     /// Whether the lock-out of the former team waits until a drop is cancelled. A drop may yet be skipped for a duplicate,
     /// which then still needs the password.
     pub(crate) fn postpones_lock_out(&self) -> bool {
-        self.is_marked_for_drop && !self.is_import() && self.former_holder().is_some()
+        self.is_marked_for_drop && !self.is_import() && self.former_team().is_some()
     }
 
     /// Whether Covenant created this Database for the Tenant with this UID, judging by its name.
@@ -164,8 +181,7 @@ impl Database {
     /// Whether the database will be dropped unless an administrator abandons it. That is settled once the deletion of its
     /// Tenant is recorded, a little before the Database itself is deleted.
     pub(crate) fn awaits_drop(&self) -> bool {
-        let release = self.tenant_ref.as_ref().and_then(|tenant| self.release_of(&tenant.uid));
-        let is_released = release.is_some_and(|release| release.policy.is_some());
+        let is_released = self.release_of_holder().is_some_and(|release| release.policy.is_some());
         (self.metadata.is_deleting || is_released) && self.is_dropped_on_deletion()
     }
 

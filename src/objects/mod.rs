@@ -1,20 +1,23 @@
-//! The parsed Tenants, Databases and Instances that the planners work with. Their specs may be invalid.
+//! The parsed Tenants, Databases and Instances that all three programs work with. Their specs may be invalid.
 
+mod availability;
 mod database;
 mod grants;
 mod name;
 mod read;
 mod requests;
+mod reservation;
 mod status;
 mod tenant;
 
 use std::collections::BTreeMap;
 
+pub(crate) use self::availability::{Availability, Closure, FormerAccess};
 pub(crate) use self::grants::{INHERITED, REVOKED};
 pub use self::name::ObjectName;
-pub(crate) use self::read::annotation;
+pub(crate) use self::read::{annotation, stored};
+pub(crate) use self::reservation::Reservation;
 use crate::api::postgresql_database::effective::ReclaimPolicy;
-use crate::api::postgresql_database::reservation::Reservation;
 use crate::api::postgresql_database::{CredentialRef, PostgreSQLDatabaseStatus};
 use crate::api::postgresql_instance::{PostgreSQLInstanceSpec, PostgreSQLInstanceStatus};
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
@@ -66,7 +69,7 @@ pub type ObjectKey = (Resource, ObjectName);
 
 /// The key of the Tenant that a reference names.
 pub(crate) fn tenant_key(tenant: &TenantRef) -> ObjectKey {
-    (Resource::Tenant, ObjectName::new(&tenant.namespace, &tenant.name))
+    (Resource::Tenant, ObjectName::of_tenant(tenant))
 }
 
 /// The part of an object's metadata that the planners need. Writes use its UID and resourceVersion as preconditions.
@@ -222,8 +225,8 @@ pub struct Database {
     pub(crate) reservation: Reservation,
     /// The value of the `access-checked` annotation: the former holder whose access an administrator has checked.
     pub(crate) access_checked: Option<String>,
-    /// The annotation `last-tenant` of an import: `namespace/name`, and the UID.
-    pub(crate) last_tenant: Option<(String, String)>,
+    /// The annotation `last-tenant`: the Tenant that got an import's password last.
+    pub(crate) last_tenant: Option<TenantRef>,
     /// Whether the `hand-back` annotation is set, which gives a retained database to a recreated Tenant of the same name.
     pub wants_hand_back: bool,
     /// The value of the `confirm-database` annotation: the new OID of an imported database that was recreated on the server.

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use crate::api::refs::TenantRef;
+
 /// Namespace and name of an object.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ObjectName {
@@ -15,6 +17,10 @@ impl ObjectName {
     /// The name of an object in `namespace`.
     pub(crate) fn new(namespace: impl Into<String>, name: impl Into<String>) -> Self {
         Self { namespace: namespace.into(), name: name.into() }
+    }
+
+    pub(crate) fn of_tenant(tenant: &TenantRef) -> Self {
+        Self::new(&tenant.namespace, &tenant.name)
     }
 }
 

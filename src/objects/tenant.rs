@@ -15,6 +15,11 @@ impl Tenant {
         }
     }
 
+    /// `spec.databaseRef.name`.
+    pub(crate) fn database_ref(&self) -> Option<&str> {
+        if let Target::Existing { name } = &self.target { Some(name) } else { None }
+    }
+
     /// The Instance in `spec.provision`.
     pub(crate) fn instance(&self) -> Option<&str> {
         match &self.target {
@@ -47,6 +52,21 @@ impl Tenant {
     pub(crate) fn recorded_database(&self) -> Option<&str> {
         let record = self.status.database_ref.as_ref().filter(|record| !record.uid.is_empty())?;
         Some(&record.name)
+    }
+
+    /// Whether the Tenant has got a Secret.
+    pub(crate) const fn has_secret(&self) -> bool {
+        self.status.binding.is_some()
+    }
+
+    /// The name of the Secret, once it has been delivered.
+    pub(crate) fn delivered_secret(&self) -> Option<&str> {
+        Some(self.status.binding.as_ref()?.name.as_str()).filter(|name| !name.is_empty())
+    }
+
+    /// The old role of a rotation whose overlap period is running.
+    pub(crate) fn previous_username(&self) -> Option<&str> {
+        self.status.login.as_ref()?.previous_username.as_deref()
     }
 
     /// Whether `status.databaseRef` has this Database's UID.

@@ -184,8 +184,9 @@ ready_reasons! {
             => "to give the database to a new Tenant of the same name, use covenant hand-back; for any other Tenant, use \
                 covenant reopen (both need the RBAC verb reopen). Or delete the Database, but revoke its password \
                 first: with reclaimPolicy Retain, the data and the password stay on the server, and no object lists them",
-        /// False: the Database was re-opened, but its former team may still reach the data: another role can connect or has a
-        /// session, or the password is an imported one. No Tenant can bind it meanwhile. It can still be revoked or dropped.
+        /// False: the database is changing teams, and the former one may still reach the data: another role can connect or has
+        /// a session, or the password is an imported one. No Tenant can bind it or get its Secret meanwhile. It can still be
+        /// revoked or dropped.
         FormerAccessRemains: Degraded
             => "ask an administrator of the PostgreSQL server to end the access that the message names. If it is meant to \
                 stay, or once an imported password is changed, ask a resource administrator to run the command in the \
@@ -279,6 +280,9 @@ ready_reasons! {
         DatabaseLost: Degraded
             => "give the message to the platform team; the message says how to get the database back, or how to continue \
                 without it",
+        /// False: the Tenant is bound, but gets no Secret while the database's former team may still reach the data.
+        FormerAccessRemains: Degraded
+            => "ask a resource administrator to read the status of the Database, which says how to end the hold",
         /// False: the database could not be created or verified; the message says why.
         ProvisioningFailed: Degraded
             => "do what the message says, or ask the platform team to check the Database",

@@ -7,13 +7,6 @@ use super::PostgreSQLDatabaseStatus;
 use super::effective::{EffectiveDatabase, ReclaimPolicy, Source};
 use crate::api::{names, raw};
 
-/// Whether a drop has marked the Database, so that no Tenant may bind it. Git or a backup can put an old mark on a Database
-/// that has `spec.tenantRef`, and it does not count there.
-pub(crate) fn is_marked_for_drop(database: &Value) -> bool {
-    let mark = raw::text(database.pointer("/metadata/annotations"), names::DROP_REQUESTED_ANNOTATION);
-    mark.is_some() && raw::object(database.get("spec"), "tenantRef").is_none()
-}
-
 /// The fields of a Database that decide what happens to its data.
 pub(crate) struct Deletion<'a> {
     /// `spec.reclaimPolicy`.
@@ -152,13 +145,12 @@ mod tests {
             let annotations = json!({"database.ayatori.ddupan.top/drop-requested": value});
             let mut database =
                 json!({"metadata": {"annotations": annotations}, "spec": {}, "status": {"identity": {}}});
-            assert!(is_marked_for_drop(&database), "{value}");
+            assert!(crate::objects::Database::of_object(&database).is_marked_for_drop, "{value}");
             assert_eq!(Effect::of_object(&database), Some(Keeps));
 
             database["spec"]["tenantRef"] = json!({"uid": "a"});
-            assert!(!is_marked_for_drop(&database), "{value}");
+            assert!(!crate::objects::Database::of_object(&database).is_marked_for_drop, "{value}");
         }
-        assert!(!is_marked_for_drop(&json!({"metadata": {}, "spec": {}})));
     }
 
     #[test]

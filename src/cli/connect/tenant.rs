@@ -21,7 +21,8 @@ pub(super) fn read_login(server: &Server, namespace: &str, name: &str) -> Result
         .get(KIND, Some(namespace), name)
         .map_err(|failure| unreadable(KIND, "get", Some(namespace), failure))?
         .ok_or_else(|| not_found(KIND, Some(namespace), name))?;
-    let TenantView { target, uid, status: stored, .. } = TenantView::of(&tenant);
+    let TenantView { target, parsed, .. } = TenantView::of(&tenant);
+    let (uid, stored) = (&parsed.metadata.uid, parsed.status);
     let status = target.command("status");
     let not_ready = why_not_ready(&stored.conditions);
 

@@ -78,8 +78,9 @@ const NO_CONSENT: &[Case] = &[
 const FORMER_UID: &[Case] = &[(
     "You have deleted a PostgreSQLDatabase, and its database is still on the server.",
     "create a Tenant or a Database for the same Instance, database and role. The new Database reports Conflict, and its \
-     message has the command that sets this annotation. You can then revoke or drop the database. A Database without a \
-     Tenant gets a new password, and stays closed to Tenants until you run covenant reopen --for NAMESPACE/NAME",
+     message has the command that sets this annotation. You can then revoke or drop the database. The password ends, \
+     unless the Tenant, or the one in reserved-for, has the last one's name. A Database with neither stays closed to Tenants \
+     until you run covenant reopen --for NAMESPACE/NAME",
 )];
 
 const CASES: [(&str, &[Case]); 5] = [

@@ -120,7 +120,7 @@ pub(super) async fn surroundings(
     let tenants = objects::list(client, &objects::collection(kind, None), &[]).await;
     let tenants = tenants.map_err(|failure| unreadable(kind, "list", None, failure))?;
 
-    let target = &database.instance();
+    let target = &database.instance_target();
     let instance =
         get(client, target).await.map_err(|failure| unreadable(target.kind, "get", None, failure))?;
     Ok(Surroundings { tenants, instance })

@@ -42,7 +42,7 @@ impl Alarm {
         }
 
         if kind == Kind::PostgreSQLTenant {
-            let status = TenantView::of(object).status;
+            let status = TenantView::of(object).parsed.status;
             if status.grants.iter().any(|grant| grant.state == GrantState::Ending.as_str()) {
                 alarms.push(Self::RemainingAccess);
             }

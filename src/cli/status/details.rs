@@ -6,12 +6,12 @@ use serde_json::Value;
 
 use super::events::age;
 use crate::api::postgresql_database::deletion::Effect;
-use crate::api::postgresql_database::effective::ReclaimPolicy;
+use crate::api::postgresql_database::effective::{EffectiveDatabase, ReclaimPolicy};
 use crate::api::postgresql_instance::{EffectiveInstance, PostgreSQLInstanceStatus};
 use crate::api::{Kind, names};
 use crate::cli::json::{name_of, namespace_of};
 use crate::cli::server::Server;
-use crate::cli::view::{DatabaseView, Target, TenantView, status_of};
+use crate::cli::view::{DatabaseView, TenantView, status_of};
 
 /// The facts about one database or server. `None` stands for unknown or absent.
 #[derive(Debug, Default, Serialize)]
@@ -55,20 +55,24 @@ enum Caveat {
 impl Details {
     /// The facts that a Database has itself, which are enough for a list.
     pub(super) fn of_database(database: &DatabaseView<'_>) -> Self {
-        let DatabaseView { spec, status, .. } = database;
+        let status = &database.status;
         let (policy, policy_caveat) = if Effect::of_object(database.object) == Some(Effect::KeepsByRelease) {
             (ReclaimPolicy::Retain, Some(Caveat::DeleteSuspended))
         } else {
-            (spec.reclaim_policy, database.is_abandoned().then_some(Caveat::Abandoned))
+            // The parsed Database takes an unknown policy for Retain.
+            (
+                EffectiveDatabase::of_object(database.object).reclaim_policy,
+                database.is_abandoned.then_some(Caveat::Abandoned),
+            )
         };
 
-        let owner = spec.login_role.unwrap_or_default();
+        let owner = &database.login_role;
         let logins = status.twin_role.as_ref().map(|twin| format!("{owner} or {twin}"));
         Self {
-            instance: spec.instance.map(str::to_owned),
-            database: spec.database.map(str::to_owned),
-            tenant: database.holder().as_ref().map(qualified_name),
-            user: logins.is_none().then(|| owner.to_owned()),
+            instance: Some(database.instance.clone()),
+            database: Some(database.database.clone()),
+            tenant: database.tenant_name(),
+            user: logins.is_none().then(|| owner.clone()),
             logins,
             reclaim_policy: Some(policy.as_str().to_owned()),
             policy_caveat,
@@ -104,15 +108,15 @@ impl Details {
     }
 
     fn read_for_tenant(server: &Server, tenant: &TenantView<'_>) -> Option<Self> {
-        let stored = server.get(Kind::PostgreSQLDatabase, None, tenant.bound_database()?).ok().flatten();
+        let stored = server.get(Kind::PostgreSQLDatabase, None, tenant.recorded_database()?).ok().flatten();
         let details = match stored.as_ref().map(DatabaseView::of) {
             Some(database) if database.is_bound_to(tenant) => Self::of_database(&database),
             _ => Self {
-                instance: tenant.spec.instance().map(str::to_owned),
+                instance: tenant.instance().map(str::to_owned),
                 database: tenant.status.database.clone(),
-                tenant: Some(qualified_name(&tenant.target)),
+                tenant: Some(tenant.metadata.key().1.to_string()),
                 reclaim_policy: tenant.status.reclaim_policy.clone(),
-                policy_caveat: tenant.is_deleting.then_some(Caveat::Unconfirmed),
+                policy_caveat: tenant.metadata.is_deleting.then_some(Caveat::Unconfirmed),
                 password_time: delivered_time(server, tenant),
                 is_import: tenant.status.imported,
                 ..Self::default()
@@ -138,7 +142,7 @@ impl Details {
         self.user =
             if login.username.is_empty() { tenant.status.login_role.clone() } else { Some(login.username) };
         self.secret = tenant.delivered_secret().map(str::to_owned);
-        self.has_schedule = tenant.has_rotation_schedule();
+        self.has_schedule = tenant.rotation.is_some_and(|policy| policy.every.is_some());
         self.next_rotation_time = login.next_rotation_time.and_then(|time| time.parse().ok());
         self
     }
@@ -214,10 +218,6 @@ fn address(instance: &Value) -> Option<String> {
     let port = instance.pointer("/spec/endpoint/port")?;
     let host = EffectiveInstance::of_object(instance).host.unwrap_or_default();
     Some(if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") })
-}
-
-fn qualified_name(tenant: &Target) -> String {
-    format!("{}/{}", tenant.namespace.as_deref().unwrap_or_default(), tenant.name)
 }
 
 #[cfg(test)]

@@ -68,7 +68,7 @@ fn correct_tenant(server: &Server, tenant: &mut Subject) {
 fn tenant_of(server: &Server, database: &Value, listed: Option<&[Value]>) -> Option<Value> {
     let database = DatabaseView::of(database);
     let holder = database.holder()?;
-    let has_uid = |tenant: &Value| database.holder_uid() == Some(uid(tenant));
+    let has_uid = |tenant: &Value| database.is_assigned_to(uid(tenant));
     if let Some(tenants) = listed {
         return tenants.iter().find(|tenant| has_uid(tenant)).cloned();
     }
@@ -112,7 +112,7 @@ fn withdraw(problem: &mut Problem) -> bool {
 /// Reads the Database that is bound to the Tenant.
 fn bound_database(server: &Server, tenant: &Value) -> Result<Option<Value>, ReadFailure> {
     let tenant = TenantView::of(tenant);
-    let Some(name) = tenant.bound_database() else { return Ok(None) };
+    let Some(name) = tenant.recorded_database() else { return Ok(None) };
     let database = server.get(Kind::PostgreSQLDatabase, None, name)?;
     Ok(database.filter(|database| DatabaseView::of(database).is_bound_to(&tenant)))
 }

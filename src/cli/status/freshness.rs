@@ -11,8 +11,8 @@ use crate::api::secret_contract::SecretContractStatus;
 use crate::cli::exit::{Failure, tell};
 use crate::cli::json::namespace_of;
 use crate::cli::server::Server;
+use crate::objects::stored;
 use crate::rules::facts::{Lookup, ReadFailure};
-use crate::status::stored;
 
 /// How long `covenant status` waits for the controller without `--wait`.
 const PATIENCE: Duration = Duration::from_secs(5);

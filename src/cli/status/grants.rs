@@ -26,7 +26,7 @@ fn notes(tenant: &Value) -> Vec<String> {
     if status.observed_generation == generation(tenant.object)
         && let Some(access) = &status.granted_access
     {
-        let database = tenant.host_database().unwrap_or_default();
+        let database = tenant.delivery.database.as_deref().unwrap_or_default();
         notes.push(format!("Guest in the database {database:?}: {access}"));
     }
     notes
@@ -44,7 +44,7 @@ fn describe(grant: &GrantStatus) -> String {
 /// Describes the first grant that `--wait` waits for: one that must end, has failed, or is being put into effect. A grant that
 /// waits for its guest does not hold up the owner's deployment.
 pub(super) fn awaited(subject: &Subject) -> Option<String> {
-    let status = TenantView::of(&subject.object).status;
+    let status = TenantView::of(&subject.object).parsed.status;
     let is_unfinished = |grant: &&GrantStatus| {
         grant.state == GrantState::Ending.as_str()
             || !matches!(

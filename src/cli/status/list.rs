@@ -159,7 +159,7 @@ fn refer_to_instances(subjects: &mut [Subject]) {
     let mut instances_of_databases = HashMap::new();
     for Subject { kind, object, report, .. } in &*subjects {
         if *kind == Kind::PostgreSQLDatabase {
-            instances_of_databases.insert(report.name.clone(), DatabaseView::of(object).instance().name);
+            instances_of_databases.insert(report.name.clone(), DatabaseView::of(object).parsed.instance);
         } else if *kind == Kind::PostgreSQLInstance && report.stored != ConditionStatus::True {
             let ready = conditions(object).into_iter().find(|condition| condition.type_ == READY);
             let message = ready.map_or_default(|ready| ready.message);
@@ -172,15 +172,16 @@ fn refer_to_instances(subjects: &mut [Subject]) {
 
     for Subject { kind, object, report, .. } in subjects.iter_mut().filter(|subject| !subject.is_named) {
         let instance = match kind {
-            Kind::PostgreSQLDatabase => DatabaseView::of(object).spec.instance,
+            Kind::PostgreSQLDatabase => instances_of_databases.get(&report.name).cloned(),
             Kind::PostgreSQLTenant => {
                 let tenant = TenantView::of(object);
-                let of_database = tenant.bound_database().and_then(|name| instances_of_databases.get(name));
-                of_database.map(String::as_str).or(tenant.spec.instance())
+                let of_database =
+                    tenant.recorded_database().and_then(|name| instances_of_databases.get(name));
+                of_database.cloned().or(tenant.instance().map(str::to_owned))
             }
             Kind::SecretContract | Kind::PostgreSQLInstance => continue,
         };
-        if let Some((instance, cause)) = instance.and_then(|name| causes.get_key_value(name)) {
+        if let Some((instance, cause)) = instance.and_then(|name| causes.get_key_value(&name)) {
             replace(report, cause, &format!("see the message of {} {instance}", Kind::PostgreSQLInstance));
         }
     }

@@ -13,9 +13,9 @@ use crate::cli::exit::Failure;
 use crate::cli::json::{name_of, namespace_of};
 use crate::cli::server::Server;
 use crate::cluster::{heartbeat, workloads};
+use crate::objects::stored;
 use crate::rules::facts::{Lookup, ReadFailure, WorkloadFacts};
 use crate::rules::text::first_of;
-use crate::status::stored;
 
 /// The maximum number of missing permissions to name.
 const SHOWN: usize = 10;

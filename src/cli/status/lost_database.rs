@@ -6,11 +6,12 @@ use crate::api::conditions::{Condition, DatabaseReason, READY};
 use crate::api::postgresql_database::deletion::Effect;
 use crate::cli::view::DatabaseView;
 use crate::format::shell::quote;
+use crate::objects::Database;
 
 /// The Ready condition of a Database without a Tenant, if it reports `DatabaseLost`.
 pub(crate) fn loss(database: &Value) -> Option<Condition> {
-    let DatabaseView { spec, status, .. } = DatabaseView::of(database);
-    if spec.tenant.is_some() || status.tenant_ref.is_some() {
+    let Database { tenant_ref, status, .. } = DatabaseView::of(database).parsed;
+    if tenant_ref.is_some() || status.tenant_ref.is_some() {
         return None;
     }
 

@@ -75,8 +75,9 @@ struct Tenants {
 
 impl Tenants {
     fn new(mut all: Vec<Value>, namespace: &str) -> Self {
-        let names =
-            |tenant: &Value| Some((name_of(tenant).to_owned(), TenantView::of(tenant).status.secret_name?));
+        let names = |tenant: &Value| {
+            Some((name_of(tenant).to_owned(), TenantView::of(tenant).parsed.status.secret_name?))
+        };
         let delivered = all.iter().filter_map(names).collect();
         all.retain(|tenant| !is_name_taken(tenant));
         Self { by_secret: by_secret(all, namespace), delivered }
@@ -198,7 +199,7 @@ fn of_delivered(reason: &str, contract: &Value, tenant: &Value) -> Option<Remedy
             "Covenant delivers this Secret to a PostgreSQLTenant and undoes edits of it; correct the contract",
             format!("kubectl --namespace {namespace} edit sctr {}", quote(name_of(contract))),
         ),
-        R::MaxAgeExceeded if TenantView::of(tenant).allows_rotation() => (
+        R::MaxAgeExceeded if TenantView::of(tenant).rotation.is_some() => (
             "Covenant delivers this Secret to a PostgreSQLTenant; set the Tenant's spec.rotation.every, and rotate the \
              password now",
             Request::Rotate.on_tenant(namespace_of(tenant), name_of(tenant)),
@@ -207,7 +208,7 @@ fn of_delivered(reason: &str, contract: &Value, tenant: &Value) -> Option<Remedy
             "Covenant delivers this Secret to a PostgreSQLTenant; to change the password without failed logins, set the \
              Tenant's spec.rotation.every. If logins may fail until the Pods are restarted, ask a resource administrator to set \
              a new password",
-            Request::Rotate.on_database(TenantView::of(tenant).bound_database().unwrap_or_default()),
+            Request::Rotate.on_database(TenantView::of(tenant).recorded_database().unwrap_or_default()),
         ),
         R::SecretNotFound => (
             "Covenant delivers this Secret to a PostgreSQLTenant, whose status says why the Secret is missing",

@@ -78,17 +78,17 @@ fn used(namespace: Option<&str>, tenants: &[Value], databases: &[Value]) -> BTre
     let named = |kind, name: Option<&str>| Some((kind, name?.to_owned()));
     let mut used = BTreeSet::new();
     for tenant in tenants.iter().map(TenantView::of) {
-        used.extend(named(Kind::PostgreSQLDatabase, tenant.spec.source.database_ref()));
-        used.extend(named(Kind::PostgreSQLDatabase, tenant.bound_database()));
-        used.extend(named(Kind::PostgreSQLInstance, tenant.spec.instance()));
+        used.extend(named(Kind::PostgreSQLDatabase, tenant.database_ref()));
+        used.extend(named(Kind::PostgreSQLDatabase, tenant.recorded_database()));
+        used.extend(named(Kind::PostgreSQLInstance, tenant.instance()));
     }
 
     for database in databases.iter().map(DatabaseView::of) {
         let is_held_here = database.holder().is_some_and(|holder| holder.namespace.as_deref() == namespace);
-        let own = (Kind::PostgreSQLDatabase, database.target.name);
+        let own = (Kind::PostgreSQLDatabase, database.metadata.name.clone());
         if is_held_here || used.contains(&own) {
             used.insert(own);
-            used.extend(named(Kind::PostgreSQLInstance, database.spec.instance));
+            used.extend(named(Kind::PostgreSQLInstance, Some(&database.instance)));
         }
     }
     used

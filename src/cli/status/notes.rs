@@ -10,12 +10,12 @@ use serde_json::Value;
 use super::subject::Subject;
 use super::{revocation, unfinished_drop};
 use crate::api::phases::DatabasePhase;
-use crate::api::postgresql_database::reservation::Reservation;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::{Kind, names};
 use crate::cli::json::{annotation, is_deleting, name_of, namespace_of};
 use crate::cli::server::Server;
 use crate::cli::view::{DatabaseView, TenantView};
+use crate::objects::{Availability, Closure, Reservation};
 use crate::rules::facts::{Lookup, SecretFacts};
 use crate::rules::suggestion::nearest;
 use crate::scan::SecretName;
@@ -84,7 +84,7 @@ fn mistake(kind: Kind, object: &Value, is_label: bool, key: &str, value: &str) -
 pub(super) fn add(server: &Server, subjects: &mut [Subject]) {
     let database_of = |tenant: &Value| {
         let tenant = TenantView::of(tenant);
-        let name = tenant.bound_database()?;
+        let name = tenant.recorded_database()?;
         let is_it = |one: &&Subject| one.kind == Kind::PostgreSQLDatabase && one.report.name == name;
         let listed = subjects.iter().find(is_it).map(|one| one.object.clone());
         // Ignore errors: most teams lack the permission to read their cluster-scoped Database.
@@ -166,7 +166,7 @@ fn of_database(database: &Value) -> Vec<String> {
     let mut notes: Vec<_> =
         mistakes(Kind::PostgreSQLDatabase, database).into_iter().map(|found| found.text).collect();
     let name = name_of(database);
-    if DatabaseView::of(database).is_abandoned() && !is_deleting(database) {
+    if DatabaseView::of(database).is_abandoned && !is_deleting(database) {
         notes.push(format!(
             "PostgreSQLDatabase {name} has the annotation abandon, so deleting it or its Tenant does not drop the data, \
              whatever the reclaim policy"
@@ -178,33 +178,31 @@ fn of_database(database: &Value) -> Vec<String> {
 /// Which Tenants an unbound Database admits, unless it admits all. Those that it turns away are not told why.
 fn reservation(database: &Value) -> Option<String> {
     let view = DatabaseView::of(database);
-    if view.holder().is_some() || view.is_marked() {
-        return None;
-    }
-    match Reservation::of_object(database) {
-        Reservation::Anyone => None,
-        Reservation::Only { namespace, name } => {
-            Some(format!("it is reserved for PostgreSQLTenant {namespace}/{name}"))
-        }
-        Reservation::Malformed => Some(format!(
+    match view.availability() {
+        Availability::Closed(Closure::MalformedReservation) => Some(format!(
             "no Tenant can bind it: correct the annotation, whose key must be {}, and whose value NAMESPACE/NAME",
             names::RESERVED_FOR_ANNOTATION
         )),
-        Reservation::TakenOver => Some(
+        Availability::Closed(Closure::TakenOver) => Some(
             "no Tenant can bind it, because its data was taken over: use covenant reopen --for".to_owned(),
         ),
+        Availability::Closed(Closure::Assigned | Closure::MarkedForDrop) => None,
+        _ if let Reservation::Only(tenant) = &view.reservation => {
+            Some(format!("it is reserved for PostgreSQLTenant {tenant}"))
+        }
+        _ => None,
     }
 }
 
 /// The command that drops a Released Database. Deleting it is not enough, because its policy is frozen until it is re-opened.
 fn how_to_drop(database: &Value) -> Option<String> {
     let database = DatabaseView::of(database);
-    if database.phase() != DatabasePhase::Released
-        || database.status.hand_back_pending == Some(true)
+    if database.phase() != Some(DatabasePhase::Released)
+        || database.is_being_handed_back()
         || database.may_hide_work
         || database.status.was_released_unverified()
-        || database.is_deleting
-        || database.is_marked()
+        || database.metadata.is_deleting
+        || database.is_marked_for_drop
     {
         return None;
     }
@@ -217,11 +215,11 @@ fn of_tenant(tenant: &Value, database: Option<&Value>) -> Vec<String> {
         mistakes(Kind::PostgreSQLTenant, tenant).into_iter().map(|found| found.text).collect();
 
     let tenant = TenantView::of(tenant);
-    let pending = tenant.status.requests(tenant.object).unanswered(&tenant.status.answered());
+    let pending = tenant.requests.unanswered(&tenant.status.answered());
     if pending.revoke.is_none()
         && let Some(value) = pending.rotate
         && let Some(previous) = tenant.previous_username()
-        && tenant.allows_rotation()
+        && tenant.rotation.is_some()
     {
         notes.push(format!(
             "the rotation {value:?} is queued until the previous rotation's overlap period ends, when login is disabled \

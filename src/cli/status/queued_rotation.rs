@@ -7,7 +7,7 @@ use crate::cli::view::TenantView;
 /// The words from "queued" on. `None` if no overlap period is running, or if a revocation is about to end it.
 pub(crate) fn queued(tenant: &Value) -> Option<String> {
     let tenant = TenantView::of(tenant);
-    if tenant.status.requests(tenant.object).wants_revocation(&tenant.status.answered()) {
+    if tenant.requests.wants_revocation(&tenant.status.answered()) {
         return None;
     }
 

@@ -41,14 +41,14 @@ impl Reading {
         let view = TenantView::of(tenant);
         let status = &view.status;
         Self {
-            uid: view.uid.to_owned(),
+            uid: view.metadata.uid.clone(),
             title: format!("{} {}", Kind::PostgreSQLTenant, view.target.name),
             effective: status.requests(tenant),
             answered: status.answered(),
             is_import: database.map(DatabaseView::of).is_some_and(|database| database.is_import()),
             // A Tenant that has no Database yet does not need `spec.rotation`. Its first password will count as the
             // requested rotation.
-            can_rotate: view.allows_rotation() || status.binding.is_none(),
+            can_rotate: view.rotation.is_some() || status.binding.is_none(),
             queued: queued(tenant),
             obstacle: obstacle(&view),
             recorded: status.pending_requests.clone(),
@@ -59,7 +59,7 @@ impl Reading {
         let view = DatabaseView::of(database);
         let status = &view.status;
         Self {
-            uid: view.uid.to_owned(),
+            uid: view.metadata.uid.clone(),
             title: format!("{} {}", Kind::PostgreSQLDatabase, view.target.name),
             effective: status.requests(database),
             answered: status.answered(),
@@ -83,7 +83,7 @@ impl Reading {
     }
 }
 
-fn obstacle<Spec, Status>(view: &View<'_, Spec, Status>) -> Option<String> {
+fn obstacle<Parsed>(view: &View<'_, Parsed>) -> Option<String> {
     let View { target, object, .. } = view;
     if view.may_hide_work {
         return Some(format!(

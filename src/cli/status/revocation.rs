@@ -24,7 +24,8 @@ pub(super) enum Stage {
 
 /// A new or restored Tenant has no password to revoke yet, and its annotation may be long done.
 fn lacks_password(kind: Kind, object: &Value) -> bool {
-    kind == Kind::PostgreSQLTenant && !TenantView::of(object).has_binding()
+    // An unreadable record counts, because its password may work.
+    kind == Kind::PostgreSQLTenant && object.pointer("/status/binding").is_none()
 }
 
 /// The stage that the conditions report, which may be that of an earlier request.
@@ -51,11 +52,11 @@ pub(super) fn warning(kind: Kind, object: &Value) -> Option<String> {
 
     let (requested, recorded, place) = match kind {
         Kind::PostgreSQLTenant => {
-            let status = TenantView::of(object).status;
+            let status = TenantView::of(object).parsed.status;
             (status.requests(object).unanswered(&status.answered()), status.pending_requests, String::new())
         }
         Kind::PostgreSQLDatabase => {
-            let status = DatabaseView::of(object).status;
+            let status = DatabaseView::of(object).parsed.status;
             let place = format!(" on {kind} {}", name_of(object));
             (status.requests(object).unanswered(&status.answered()), status.pending_requests, place)
         }

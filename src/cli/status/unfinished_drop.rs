@@ -40,7 +40,7 @@ pub(crate) fn ways_on(name: &str, database: &Value) -> [String; 2] {
 pub(super) fn add_to(report: &mut Report, database: &Value) {
     let view = DatabaseView::of(database);
     // A hand-back removes `spec.tenantRef` for a moment, and an old mark does not stop it.
-    if !view.is_marked() || view.is_deleting || view.wants_hand_back() {
+    if !view.is_marked_for_drop || view.metadata.is_deleting || view.wants_hand_back {
         return;
     }
 

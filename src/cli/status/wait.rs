@@ -195,8 +195,8 @@ fn awaited_password(
         let namespace = contracts.first().and_then(|first| first.report.namespace.as_deref());
         let delivers = |tenant: &Value| {
             let tenant = TenantView::of(tenant);
-            let Some(secret) = tenant.status.secret_name else { return tenant.may_hide_work };
-            contracts.iter().any(|one| EffectiveContract::of_object(&one.object).secret_name == Some(&secret))
+            let Some(secret) = &tenant.status.secret_name else { return tenant.may_hide_work };
+            contracts.iter().any(|one| EffectiveContract::of_object(&one.object).secret_name == Some(secret))
         };
         let listed = match server.list(Kind::PostgreSQLTenant, namespace) {
             Err(ReadFailure::Status(403)) => {
@@ -215,7 +215,7 @@ fn awaited_password(
     let mut undelivered = None;
     for tenant in &tenants {
         let view = TenantView::of(tenant);
-        let database = match view.bound_database() {
+        let database = match view.recorded_database() {
             Some(name) => if_visible(server.get(Kind::PostgreSQLDatabase, None, name))?,
             None => None,
         };
@@ -223,8 +223,8 @@ fn awaited_password(
         let Some(database) = database else { continue };
 
         readings.push(Reading::of_database(&database));
-        let DatabaseView { target, status, .. } = DatabaseView::of(&database);
-        if status.answered().is_pending(&view.status.answered_of_database()) {
+        let DatabaseView { target, parsed, .. } = DatabaseView::of(&database);
+        if parsed.status.answered().is_pending(&view.status.answered_of_database()) {
             undelivered = Some(format!("the new password of {target} is not delivered"));
         }
     }

@@ -1,14 +1,16 @@
-//! What the views of all kinds share.
+//! A Tenant or Database as the controller sees it, together with its JSON.
 //!
 //! An older or newer controller may have written the status. A field that this version cannot read is therefore left out,
 //! and the others stay.
+
+use std::ops::Deref;
 
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::target::Target;
 use crate::api::{Kind, raw};
-use crate::cli::json::{is_deleting, uid};
+use crate::objects::{Database, Tenant};
 
 /// The fields of a Tenant's or Database's status that show unfinished work, or lead to it.
 pub(super) const WORK_FIELDS: &[&str] = &[
@@ -26,23 +28,52 @@ pub(super) const WORK_FIELDS: &[&str] = &[
 ];
 
 /// One version of an object.
-pub(crate) struct View<'a, Spec, Status> {
+pub(crate) struct View<'a, Parsed> {
     pub(crate) object: &'a Value,
     pub(crate) target: Target,
-    pub(crate) uid: &'a str,
-    pub(crate) is_deleting: bool,
-    pub(crate) spec: Spec,
-    pub(crate) status: Status,
+    pub(crate) parsed: Parsed,
     /// Whether one of [`WORK_FIELDS`] cannot be read. The status then does not prove that anything is complete.
     pub(crate) may_hide_work: bool,
 }
 
-impl<'a, Spec, Status: DeserializeOwned + Default> View<'a, Spec, Status> {
-    pub(super) fn new(kind: Kind, object: &'a Value, spec: Spec) -> Self {
+pub(crate) type TenantView<'a> = View<'a, Tenant>;
+pub(crate) type DatabaseView<'a> = View<'a, Database>;
+
+impl<Parsed> Deref for View<'_, Parsed> {
+    type Target = Parsed;
+
+    fn deref(&self) -> &Parsed {
+        &self.parsed
+    }
+}
+
+impl<'a> TenantView<'a> {
+    pub(crate) fn of(object: &'a Value) -> Self {
         let (status, may_hide_work) = read_status(object);
-        let target = Target::of(kind, object);
-        let is_deleting = is_deleting(object);
-        Self { object, target, uid: uid(object), is_deleting, spec, status, may_hide_work }
+        let target = Target::of(Kind::PostgreSQLTenant, object);
+        Self { object, target, parsed: Tenant::new(object, status), may_hide_work }
+    }
+}
+
+impl<'a> DatabaseView<'a> {
+    pub(crate) fn of(object: &'a Value) -> Self {
+        let (status, may_hide_work) = read_status(object);
+        let target = Target::of(Kind::PostgreSQLDatabase, object);
+        Self { object, target, parsed: Database::new(object, status), may_hide_work }
+    }
+
+    pub(crate) fn instance_target(&self) -> Target {
+        Target::new(Kind::PostgreSQLInstance, "", &self.instance)
+    }
+
+    /// The Tenant in `spec.tenantRef`. It may be gone.
+    pub(crate) fn holder(&self) -> Option<Target> {
+        self.tenant_ref.as_ref().map(|tenant| Target::tenant(&tenant.namespace, &tenant.name))
+    }
+
+    /// Whether admission refuses a change of the policy. Any `status.release` has that effect, even an unreadable one.
+    pub(crate) fn is_policy_frozen(&self) -> bool {
+        raw::field(self.object.get("status"), "release").is_some()
     }
 }
 

@@ -8,12 +8,12 @@ use crate::api::phases::DatabasePhase;
 
 #[test]
 fn an_unreadable_field_leaves_the_others_readable() {
-    let stored = json!({"status": {"installedExtensions": 3, "databaseRef": {"name": "orders"},
+    let stored = json!({"status": {"installedExtensions": 3, "databaseRef": {"name": "orders", "uid": "1"},
         "login": {"previousUsername": "old", "deliveredTime": 3}}});
 
     let tenant = TenantView::of(&stored);
 
-    assert_eq!(tenant.bound_database(), Some("orders"));
+    assert_eq!(tenant.recorded_database(), Some("orders"));
     assert_eq!(tenant.previous_username(), Some("old"));
 }
 
@@ -38,7 +38,7 @@ fn an_unreadable_release_freezes_the_policy() {
     let database = DatabaseView::of(&stored);
 
     assert!(database.is_policy_frozen());
-    assert_eq!(database.phase(), DatabasePhase::Released);
+    assert_eq!(database.phase(), Some(DatabasePhase::Released));
 }
 
 #[test]

@@ -19,9 +19,8 @@ use super::controller::Shared;
 use super::store::Store;
 use crate::api::{Kind, names, raw};
 use crate::cluster::watch;
-use crate::objects::{Metadata, Resource, SecretVersion};
+use crate::objects::{Metadata, Resource, SecretVersion, stored};
 use crate::process::health::{Check, Checks};
-use crate::status::stored;
 
 /// Watches all objects of a kind. For each change, updates the store and the metrics, and enqueues a reconcile.
 ///

@@ -27,7 +27,7 @@ impl Problems {
     }
 
     fn see_object(&self, kind: Kind, object: &Value, second: i64) -> Vec<Notice> {
-        self.record(kind, object, &crate::status::stored(object), false, at(second))
+        self.record(kind, object, &crate::objects::stored(object), false, at(second))
     }
 
     fn ready(&self, kind: Kind, reason: &str, second: i64) -> String {

@@ -156,7 +156,7 @@ fn neither_a_replace_nor_a_user_without_reopen_lets_tenants_in() {
 
     bound("replace-bound");
     assert_irreplaceable("replace-bound");
-    for name in ["drop-requested", "reserved-for", "former-uid"] {
+    for name in ["drop-requested", "reserved-for", "last-tenant", "former-uid"] {
         create(&admin, &database(name, None)).success();
         patch(&admin, name, &annotate(name, json!("shop/shop"))).success();
         assert_irreplaceable(name);
@@ -182,7 +182,7 @@ fn takeover_and_abandon_require_reopen() {
     let admin = resource_admin("annotate-admin");
     create(&admin, &database("annotate-1", None)).success();
     let annotate = |name: &str, value: &str| json!({"metadata": {"annotations": {format!("database.ayatori.ddupan.top/{name}"): value}}});
-    for name in ["abandon", "former-uid", "reserved-for", "access-checked", "reopened"] {
+    for name in ["abandon", "former-uid", "reserved-for", "last-tenant", "access-checked", "reopened"] {
         let answer = refusal(&repair, "annotate-1", &annotate(name, "one"));
         let expected = format!(
             "{}user \"annotate-repair\" must be allowed to reopen postgresqldatabases.{GROUP} \"annotate-1\": the annotation {GROUP}/{name} decides who gets the data on the server, or whether it is kept",

@@ -90,7 +90,7 @@ fn check_and_ask(
     let surroundings =
         surroundings.map_err(|why| Failure::unusable(format!("{target} was not changed: {why}")))?;
 
-    if database.is_deleting {
+    if database.metadata.is_deleting {
         return check_deletion(database, &surroundings.tenants).map(|()| None).map_err(refusal);
     }
 
@@ -102,7 +102,7 @@ fn check_and_ask(
 
     let rehearsal = server.wait(writes::rehearse(server.client(), database));
     let rehearsed = rehearsal.map_err(|error| api::rejection(target, None, &error))?;
-    if !DatabaseView::of(&rehearsed).is_marked() {
+    if !DatabaseView::of(&rehearsed).is_marked_for_drop {
         let why = "the cluster would not store the annotation drop-requested, which keeps Tenants from the data. Check \
             its mutating admission policies";
         return Err(refusal(why.to_owned()));
@@ -130,7 +130,7 @@ async fn complete(
     if let Some(agreement) = agreement {
         Writer::new(client, database).delete_or_restore(agreement, &mut pace).await?;
     }
-    verdict::follow(client, target, database.uid, &mut pace).await
+    verdict::follow(client, target, &database.metadata.uid, &mut pace).await
 }
 
 fn unreadable_events(target: &Target, failure: ReadFailure) -> Failure {

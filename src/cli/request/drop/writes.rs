@@ -85,8 +85,8 @@ impl<'a> Writer<'a> {
         Self {
             client,
             target: &agreed.target,
-            uid: agreed.uid,
-            was_marked: agreed.is_marked(),
+            uid: &agreed.metadata.uid,
+            was_marked: agreed.is_marked_for_drop,
             former_policy: None,
             unanswered: None,
             may_have_deleted: false,
@@ -145,7 +145,7 @@ impl<'a> Writer<'a> {
                 }
             };
             let database = DatabaseView::of(&stored);
-            self.was_marked |= database.is_marked();
+            self.was_marked |= database.is_marked_for_drop;
 
             let step = agreement.next_step(&database, stage)?;
             if let Step::Wait(progress) = step {
@@ -174,7 +174,7 @@ impl<'a> Writer<'a> {
         mut database: Value,
         pace: &Pace<'_>,
     ) -> Result<Written<()>, String> {
-        let former = DatabaseView::of(&database).spec.reclaim_policy;
+        let former = DatabaseView::of(&database).reclaim_policy;
         if former != ReclaimPolicy::Delete {
             // Remember the policy first, because a second Ctrl-C can cancel the request after it has landed.
             let remembered = self.former_policy.replace(former.as_str().to_owned());

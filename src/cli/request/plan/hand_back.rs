@@ -8,12 +8,12 @@ use super::objects::{
 use super::request::{Plan, Progress};
 use super::waiting::{titles, waiting_for};
 use crate::api::conditions::DatabaseCondition::Ready;
-use crate::api::names::{HAND_BACK_ANNOTATION, TENANT_DATABASE_PREFIX};
+use crate::api::names::HAND_BACK_ANNOTATION;
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::cli::json::{is_deleting, uid};
 use crate::cli::view::{DatabaseView, Target, TenantView};
-use crate::status::stored;
+use crate::objects::stored;
 
 /// How often the annotation may vanish. The controller removes a request that it declines, which looks the same as a
 /// GitOps tool removing it.
@@ -46,14 +46,14 @@ pub(crate) fn select(objects: &Objects, tenants: &[Value]) -> Selection {
         Err(why) => why,
     };
 
-    if database.holder_uid().is_none() || database.is_deleting {
+    if database.tenant_ref.is_none() || database.metadata.is_deleting {
         return Selection::Unconcerned;
     }
     if let Some(tenant) = objects.found_peer().map(TenantView::of) {
-        if database.holder_uid() == Some(tenant.uid) {
+        if database.is_assigned_to(&tenant.metadata.uid) {
             return Selection::Unconcerned;
         }
-        if !has_secret(&tenant) || asks_for(&tenant, &database) {
+        if !has_secret(&tenant) || database.is_asked_for_by(&tenant) {
             return Selection::Refused(why);
         }
     }
@@ -73,7 +73,7 @@ impl HandBack {
             Self { tenant_uid: uid(tenant).to_owned(), is_annotated: false, removals: 0, passed_over }
         };
 
-        if database.status.hand_back_pending == Some(true)
+        if database.is_being_handed_back()
             && let Some(tenant) = objects.served_tenant()
         {
             return Ok(plan(tenant.object));
@@ -82,12 +82,12 @@ impl HandBack {
         require_released(&database)?;
         // An unreadable field may be the record of the provisioning, so only the whole status proves that there is none.
         let status: PostgreSQLDatabaseStatus = stored(database.object);
-        if objects.target.name.starts_with(TENANT_DATABASE_PREFIX) && status.was_released_unprovisioned() {
+        if database.is_dynamic() && status.was_released_unprovisioned() {
             return Err("it was never provisioned by Covenant, so it cannot be handed back. To make its database and role \
                 names available again, delete this Database object; that drops nothing on the server".to_owned());
         }
 
-        let is_recreated = |tenant| database.holder_uid() != Some(uid(tenant));
+        let is_recreated = |tenant| !database.is_assigned_to(uid(tenant));
         let tenant = match &objects.peer {
             Peer::Found(tenant) if is_recreated(tenant) && !is_deleting(tenant) => TenantView::of(tenant),
             Peer::Forbidden => {
@@ -99,13 +99,13 @@ impl HandBack {
             _ => return Err(format!("no Tenant waits for it. Create {title} again first")),
         };
 
-        if !asks_for(&tenant, &database) {
+        if !database.is_asked_for_by(&tenant) {
             return Err(format!(
                 "{title} asks for another database. The Tenant's Instance, database, role, locale and encoding must \
                  match this Database"
             ));
         }
-        if let Some(other) = tenant.bound_database().filter(|name| *name != objects.target.name) {
+        if let Some(other) = tenant.recorded_database().filter(|name| *name != objects.target.name) {
             return Err(format!("{title} is bound to the Database {other}"));
         }
 
@@ -114,7 +114,7 @@ impl HandBack {
 
     /// The progress while the Database does not name the new Tenant.
     fn before_binding(&mut self, database: &DatabaseView<'_>) -> Progress {
-        let is_annotated = database.wants_hand_back();
+        let is_annotated = database.wants_hand_back;
         self.removals += u32::from(self.is_annotated && !is_annotated);
         self.is_annotated = is_annotated;
 
@@ -135,7 +135,7 @@ impl HandBack {
 impl Plan for HandBack {
     fn effect(&self, objects: &Objects) -> String {
         let database = DatabaseView::of(&objects.object);
-        let name = database.spec.database.unwrap_or_default();
+        let name = database.database.as_str();
         let effect = format!(
             "this gives the database {name:?}, with its data and password, to the new {}.{}",
             objects.peer_title(),
@@ -158,7 +158,8 @@ impl Plan for HandBack {
 
     fn observe(&mut self, objects: &Objects) -> Progress {
         let database = DatabaseView::of(&objects.object);
-        let Some(tenant) = objects.found_peer().map(TenantView::of).filter(|it| it.uid == self.tenant_uid)
+        let Some(tenant) =
+            objects.found_peer().map(TenantView::of).filter(|it| it.metadata.uid == self.tenant_uid)
         else {
             return Progress::Failed(
                 "its new Tenant was deleted, or someone made the Database available to other Tenants, while this \
@@ -167,7 +168,7 @@ impl Plan for HandBack {
             );
         };
 
-        if database.holder_uid() != Some(tenant.uid) {
+        if !database.is_assigned_to(&tenant.metadata.uid) {
             let progress = self.before_binding(&database);
             let was_written = self.is_annotated || self.removals > 0;
             return if was_written { progress.unless_blocked(database.object) } else { progress };
@@ -176,7 +177,7 @@ impl Plan for HandBack {
         if database.may_hide_work || tenant.may_hide_work {
             return Progress::Pending("a status that this version of covenant can read".to_owned());
         }
-        if database.status.hand_back_pending == Some(true) {
+        if database.is_being_handed_back() {
             let awaited = with_cause("the controller to verify the database", unmet(database.object, Ready));
             return Progress::Pending(awaited).unless_blocked(database.object);
         }
@@ -185,7 +186,7 @@ impl Plan for HandBack {
                 .unless_blocked(database.object);
         }
 
-        let secret = tenant.status.secret_name.unwrap_or_default();
+        let secret = tenant.status.secret_name.as_deref().unwrap_or_default();
         let not_ready = readiness_note(tenant.object);
         let delivery = if not_ready.is_some() { "That Tenant has" } else { "Pods can log in with" };
         Progress::Complete {
@@ -196,18 +197,5 @@ impl Plan for HandBack {
 }
 
 fn has_secret(tenant: &TenantView<'_>) -> bool {
-    let phase = tenant.status.phase.as_deref().and_then(TenantPhase::from_word);
-    matches!(phase, Some(TenantPhase::Ready | TenantPhase::Provisioning))
-}
-
-/// Whether the Tenant's spec describes this Database.
-pub(super) fn asks_for(tenant: &TenantView<'_>, database: &DatabaseView<'_>) -> bool {
-    let tenant = &tenant.spec;
-    let spec = &database.spec;
-    let Some(new) = tenant.source.provision() else {
-        return tenant.source.database_ref() == spec.name;
-    };
-    let locale = [new.locale, new.encoding];
-    [spec.instance, spec.database, spec.login_role] == [new.instance, tenant.database(), tenant.login_role()]
-        && (locale == [None, None] || locale == [spec.locale, spec.encoding])
+    matches!(tenant.phase(), Some(TenantPhase::Ready | TenantPhase::Provisioning))
 }

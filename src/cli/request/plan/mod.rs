@@ -1,6 +1,7 @@
 //! Decides whether a request can apply, and whether it is complete. These decisions use only the objects that were read.
 
 pub(super) mod drop;
+pub(super) mod end_hold;
 pub(super) mod hand_back;
 pub(super) mod objects;
 pub(super) mod password;

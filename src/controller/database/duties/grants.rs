@@ -1,6 +1,6 @@
 //! Decides when a guest's access ends, and when a guest is admitted. `grants` decides whose.
 
-use super::{Action, Cause, ClusterView, Duties, Duty, Scope, ServerView, State};
+use super::{Action, Cause, ClusterView, Duties, Duty, Scope, ServerView, State, hand_over};
 use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_tenant::grants::GrantReason;
 use crate::controller::database::grants::{Comparison, GrantReport, Obstacle, database_fails};
@@ -105,7 +105,8 @@ pub(super) fn admit(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State
     let is_owner_ready = cluster.scope == Scope::Provision
         && is_tenant_valid
         && ownership.database.is_ours()
-        && server.results.has_logged_in;
+        && server.results.has_logged_in
+        && !hand_over::is_held(cluster, server);
     if !is_owner_ready {
         return blocked(GrantReason::OwnerNotReady);
     }

@@ -10,7 +10,6 @@ use crate::controller::database::server::{
     Unshared,
 };
 use crate::objects::{Database, ObjectName, Tenant};
-use crate::rules::finding::Findings;
 
 fn object(namespace: &str, name: &str, uid: &str, spec: Value, status: Value) -> Value {
     json!({"metadata": {"namespace": namespace, "name": name, "uid": uid, "resourceVersion": "1"}, "spec": spec, "status": status})
@@ -18,13 +17,13 @@ fn object(namespace: &str, name: &str, uid: &str, spec: Value, status: Value) ->
 
 fn tenant(namespace: &str, name: &str, mut spec: Value, status: Value) -> Tenant {
     spec["databaseRef"] = json!({"name": name});
-    Tenant::of_object(&object(namespace, name, &format!("t-{name}"), spec, status), &Findings::new()).unwrap()
+    Tenant::of_object(&object(namespace, name, &format!("t-{name}"), spec, status))
 }
 
 fn database(namespace: &str, name: &str, status: Value) -> Database {
     let spec = json!({"instanceRef": {"name": "main"}, "database": name, "loginRole": name, "source": "Provision",
         "tenantRef": {"namespace": namespace, "name": name, "uid": format!("t-{name}")}});
-    Database::of_object(&object("", name, name, spec, status), &Findings::new()).unwrap()
+    Database::of_object(&object("", name, name, spec, status))
 }
 
 fn marked(comment: &str) -> CatalogRole {

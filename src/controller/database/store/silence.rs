@@ -100,12 +100,11 @@ mod tests {
     use super::*;
     use crate::controller::database::backend::Unusable;
     use crate::controller::database::server::ServerInfo;
-    use crate::rules::finding::Findings;
 
     #[test]
     fn only_five_minutes_without_any_answer_are_lasting() {
         let object = json!({"metadata": {"name": "main", "uid": "i", "resourceVersion": "1"}});
-        let instance = Instance::of_object(&object, &Findings::new()).unwrap();
+        let instance = Instance::of_object(&object);
         let failure = |is_silent| {
             Err(Unusable { is_silent, ..Unusable::new(InstanceReason::ServerUnreachable, String::new()) })
         };

@@ -76,6 +76,8 @@ withCommands:
     covenant hand-back: a_tenant_that_is_created_again_gets_its_database_back_with_one_command
     delete pgdb: a_database_that_was_never_provisioned_is_not_handed_back
   Tenant/NotAvailable: *kept
+  Tenant/FormerAccessRemains:
+    covenant status pgdb: a_take_over_by_another_team_ends_the_former_teams_access_first
   Tenant/DatabaseLost: *lost
   Tenant/ProvisioningFailed: *conflict
   Tenant/CredentialRefused: *refused

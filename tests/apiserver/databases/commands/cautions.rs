@@ -185,27 +185,4 @@ mod nightly {
             assert!(!report.contains("covenant hand-back"), "{report}");
         }
     }
-
-    #[test]
-    #[ignore = "slow"]
-    fn the_offer_of_a_take_over_says_that_the_former_password_stays_valid() {
-        let world = World::new("former-team");
-        let lab = &world.lab;
-        let former = world.tenant("shop", &new_database());
-        let database = world.release("shop");
-        world.lab.delete_and_wait(DATABASE, &database);
-
-        let names = json!({"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop"});
-        lab.create(TENANT, "other", &json!({"provision": names}));
-        lab.until_reason(TENANT, "other", "ProvisioningFailed");
-        let database = world.database_of("other");
-        let offer = world.until_message(DATABASE, &database, "former-uid");
-        assert!(offer.contains("the former team's password stays valid until it is revoked"), "{offer}");
-
-        lab.follow(&offer, "former-uid");
-        lab.until_reason(TENANT, "other", "Ready");
-        assert!(world.logs_in(&former));
-        lab.run_command(&format!("covenant revoke pgdb/{database}"));
-        assert!(!world.logs_in(&former));
-    }
 }

@@ -4,30 +4,9 @@ use harness::lab::{DATABASE, INSTANCE, TENANT, message};
 use harness::world::fixtures::{import, tenant_with_row};
 use harness::world::restores::{catalog, claim};
 use harness::world::{World, majors, new_database};
-use serde_json::{Value, json};
+use serde_json::json;
 
-use super::{assert_turned_away, check_again};
-
-const HELD: &str = "FormerAccessRemains";
-
-/// Lets a second login read the rows of the Tenant `owner`, and returns that login.
-fn let_friend_in(world: &World, owner: &str) -> Value {
-    let friend = format!("{owner}_friend");
-    world.sql("postgres", &format!("CREATE ROLE {friend} LOGIN PASSWORD 'of a friend'"));
-    let grants = format!("GRANT CONNECT ON DATABASE {owner} TO {friend}; GRANT SELECT ON rows TO PUBLIC");
-    world.sql_as(&world.secret(owner), &grants);
-    json!({"username": friend, "password": "of a friend", "database": owner})
-}
-
-/// Creates the Tenant `name`, lets a second login in, and re-opens the Database. Returns its name once it is held.
-fn held(world: &World, name: &str) -> String {
-    tenant_with_row(world, name, &new_database(), "Retain");
-    let_friend_in(world, name);
-    let database = world.release(name);
-    world.lab.start_command(&format!("covenant reopen pgdb/{database}"));
-    world.lab.until_reason(DATABASE, &database, HELD);
-    database
-}
+use super::{HELD, assert_turned_away, check_again, held, let_friend_in};
 
 #[test]
 #[ignore = "slow"]
@@ -190,4 +169,27 @@ fn a_hold_blocks_no_revocation_deletion_or_drop_and_outlasts_a_cancelled_drop() 
     assert_eq!(world.databases_and_roles("shop"), (0, 0));
     lab.delete_and_wait(DATABASE, &blog);
     assert_eq!(world.databases_and_roles("blog"), (1, 1));
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "waits for a check"]
+    fn a_dry_run_passes_soon_after_the_access_has_ended_and_says_what_it_cannot_see() {
+        let world = &World::new("dry-run-soon");
+        tenant_with_row(world, "shop", &new_database(), "Retain");
+        let_friend_in(world, "shop");
+        let database = world.release("shop");
+        world
+            .lab
+            .until(DATABASE, &database, "names the role", |found| message(found).contains("shop_friend"));
+        let dry_run = || world.run_covenant(&["reopen", &format!("pgdb/{database}"), "--dry-run"]);
+        dry_run().assert_code(1);
+
+        world.sql("postgres", "REVOKE CONNECT ON DATABASE shop FROM shop_friend");
+
+        world.lab.until(DATABASE, &database, "checked", |found| !message(found).contains("shop_friend"));
+        dry_run().assert_code(0).assert_prints("cannot foresee");
+    }
 }

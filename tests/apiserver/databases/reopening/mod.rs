@@ -1,7 +1,9 @@
 //! A database changes hands: what the former team keeps, and what each status says on the way.
 
+mod first_secret;
 mod holds;
 mod reservations;
+mod same_team;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -9,17 +11,73 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use harness::fault::Fault;
 use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, uid};
 use harness::world::evidence::is_ready;
+use harness::world::fixtures::tenant_with_row;
 use harness::world::restores::{catalog, claim, inherit, reopen_with_its_password};
 use harness::world::team::rotating_database;
 use harness::world::wired::{controller_killer, is_credential};
 use harness::world::{World, new_database};
-use serde_json::json;
+use serde_json::{Value, json};
+
+const HELD: &str = "FormerAccessRemains";
+
+/// Lets a second login read the rows of the Tenant `owner`, and returns that login.
+fn let_friend_in(world: &World, owner: &str) -> Value {
+    let friend = format!("{owner}_friend");
+    world.sql("postgres", &format!("CREATE ROLE {friend} LOGIN PASSWORD 'of a friend'"));
+    let grants = format!("GRANT CONNECT ON DATABASE {owner} TO {friend}; GRANT SELECT ON rows TO PUBLIC");
+    world.sql_as(&world.secret(owner), &grants);
+    json!({"username": friend, "password": "of a friend", "database": owner})
+}
+
+/// Creates the Tenant `name`, lets a second login in, and re-opens the Database. Returns its name once it is held.
+fn held(world: &World, name: &str) -> String {
+    tenant_with_row(world, name, &new_database(), "Retain");
+    let_friend_in(world, name);
+    let database = world.release(name);
+    world.lab.start_command(&format!("covenant reopen pgdb/{database}"));
+    world.lab.until_reason(DATABASE, &database, HELD);
+    database
+}
 
 /// Has the Database checked now, instead of within a minute.
 fn check_again(world: &World, database: &str) {
     // Any change of this annotation causes a check. A value that is no OID confirms nothing.
     let version = &world.lab.get(DATABASE, database)["metadata"]["resourceVersion"];
     world.annotate(DATABASE, database, "confirm-database", &format!("none-{version}"));
+}
+
+/// Deletes the Tenant `name` and its Database. The data and the stored credential stay.
+fn prune(world: &World, name: &str) {
+    let database = world.release(name);
+    world.kubectl_in_namespace(&[
+        "delete",
+        "secret",
+        &format!("main-{name}-postgresql"),
+        "--ignore-not-found",
+    ]);
+    world.lab.delete_and_wait(DATABASE, &database);
+}
+
+/// Creates the Tenant `tenant` for the database and role `shop`, and returns its Database's offer to take them over.
+fn ask_for_shop(world: &World, tenant: &str) -> (String, String) {
+    let names = json!({"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop"});
+    world.lab.create(TENANT, tenant, &json!({"provision": names}));
+    world.lab.until_reason(TENANT, tenant, "ProvisioningFailed");
+    let database = world.database_of(tenant);
+    let offer = world.until_message(DATABASE, &database, "former-uid");
+    (database, offer)
+}
+
+/// Asserts that the bound Tenant is held, and has no Secret. Returns its Database's message.
+#[track_caller]
+fn assert_gets_no_secret(world: &World, tenant: &str) -> String {
+    let lab = &world.lab;
+    lab.until_reason(TENANT, tenant, HELD);
+    lab.until_idle();
+
+    let secret = lab.cluster().find("secret", &lab.namespace, &format!("main-{tenant}-postgresql"));
+    assert!(secret.is_none(), "{tenant} has got a Secret");
+    message(&lab.until_reason(DATABASE, &world.database_of(tenant), HELD))
 }
 
 /// Asserts that the Tenant has had its chance, and has learnt no more than that it has got nothing.

@@ -48,7 +48,7 @@ fn take_over(world: &World, name: &str) {
     world.lab.delete_and_wait(DATABASE, &world.release(name));
     world.lab.create(DATABASE, name, &Lab::database_spec(name));
 
-    world.lab.follow(&world.until_message(DATABASE, name, "revokes the old password"), "former-uid");
+    world.lab.follow(&world.until_message(DATABASE, name, "that ends the password"), "former-uid");
 
     world.until_message(DATABASE, name, "its data was taken over");
     assert!(!world.logs_in(&former));

@@ -193,7 +193,7 @@ mod nightly {
         backup.retain(|object| object["kind"] == "Secret" || object["kind"] == INSTANCE);
         replace_cluster(&world, &backup, Statuses::Lost);
         lab.create(DATABASE, "orders", &spec);
-        let advice = world.until_message(DATABASE, "orders", "revokes the old password and sets a new one");
+        let advice = world.until_message(DATABASE, "orders", "that ends the password");
         assert!(world.logs_in(&before));
 
         lab.follow(&advice, "former-uid");

@@ -18,7 +18,7 @@ fn a_hand_back_after_a_change_of_hands_waits_for_former_uid() {
     let world = World::new("successor");
     let lab = &world.lab;
     tenant_with_row(&world, "shop", &new_database(), "Retain");
-    assert_eq!(world.sql("postgres", COMMENT), "");
+    assert_eq!(world.sql("postgres", COMMENT), format!("covenant-tenant:{}/shop", lab.namespace));
     let former = world.secret("shop");
     let describe = r"COMMENT ON DATABASE shop IS 'it''s 100% $$ours$$ \ café'";
     let described =

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::backup::{back_up, lose, restore, restore_status};
+use super::backup::{CREDENTIALS, back_up, lose, restore, restore_status};
 use super::fixtures::tenant_with_row;
 use super::{World, new_database};
 use crate::lab::{DATABASE, TENANT, message, uid};
@@ -109,7 +109,38 @@ pub fn inherit(world: &World, database: &str, tenant: &str, spec: &Value) {
     let heir =
         json!({"namespace": lab.namespace, "name": tenant, "uid": uid(&lab.create(TENANT, tenant, spec))});
     lab.patch(DATABASE, database, &json!({"spec": {"tenantRef": heir}})).unwrap();
+    // Otherwise today's controller would not deliver that password.
+    store_record(world, database, &json!({"named": format!("{}/{tenant}", lab.namespace)}));
     world.start();
+}
+
+const ROTATION_STATE: &str = "database.ayatori.ddupan.top/rotation-state";
+
+fn rotation_state(world: &World, credential: &str) -> Value {
+    let secret = world.lab.cluster().find("secret", CREDENTIALS, credential).expect("a stored credential");
+    serde_json::from_str(secret["metadata"]["annotations"][ROTATION_STATE].as_str().unwrap()).unwrap()
+}
+
+/// Who got the password last, according to the stored credential of `database`.
+pub fn stored_record(world: &World, database: &str) -> Value {
+    rotation_state(world, &uid(&world.lab.get(DATABASE, database)))["lastTenant"].take()
+}
+
+/// Replaces that record. Releases before 0.3.0 stored none, which is `null`.
+pub fn store_record(world: &World, database: &str, record: &Value) {
+    let credential = uid(&world.lab.get(DATABASE, database));
+    let mut state = rotation_state(world, &credential);
+    state["lastTenant"] = record.clone();
+    let edit = json!({"metadata": {"annotations": {ROTATION_STATE: state.to_string()}}});
+    world.lab.cluster().patch("secret", CREDENTIALS, &credential, &edit);
+}
+
+/// Creates the Tenant `tenant`, and writes it into `spec.tenantRef` of a Database that has none.
+pub fn bind_by_hand(world: &World, database: &str, tenant: &str) {
+    let lab = &world.lab;
+    let created = lab.create(TENANT, tenant, &claim(database));
+    let reference = json!({"namespace": lab.namespace, "name": tenant, "uid": uid(&created)});
+    lab.patch(DATABASE, database, &json!({"spec": {"tenantRef": reference}})).unwrap();
 }
 
 pub fn claim(database: &str) -> Value {

@@ -3,10 +3,10 @@
 use serde_json::Value;
 
 use crate::api::conditions::{Condition, ConditionStatus, DatabaseCondition, DatabaseReason};
-use crate::api::names::{ABANDON_ANNOTATION, CONFIRMED_INSTANCE_ANNOTATION};
+use crate::api::names::ABANDON_ANNOTATION;
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::deletion::Effect;
-use crate::cli::json::{annotation, is_deleting, uid};
+use crate::cli::json::{is_deleting, uid};
 use crate::cli::request::plan::objects::{current_ready, unmet};
 use crate::cli::request::plan::waiting::{titles, waiting_for};
 use crate::cli::status::lost_database::{loss, way_out};
@@ -24,17 +24,17 @@ pub(crate) struct Surroundings {
 /// Whether the holder is leaving, and the controller has yet to release the Database. `tenant` has the holder's name.
 pub(crate) fn is_being_released(database: &DatabaseView<'_>, tenant: Option<&Value>) -> bool {
     let is_in_use = tenant.is_some_and(|tenant| is_used_by(database, tenant));
-    let is_held = database.holder().is_some() && database.phase() != DatabasePhase::Released;
-    is_held && !is_in_use && !database.is_deleting
+    let is_held = database.tenant_ref.is_some() && database.phase() != Some(DatabasePhase::Released);
+    is_held && !is_in_use && !database.metadata.is_deleting
 }
 
 fn is_used_by(database: &DatabaseView<'_>, tenant: &Value) -> bool {
-    database.holder_uid() == Some(uid(tenant)) && !is_deleting(tenant)
+    database.is_assigned_to(uid(tenant)) && !is_deleting(tenant)
 }
 
 /// Fails unless nobody uses the Database, and the controller would drop its data.
 pub(super) fn check_database(database: &DatabaseView<'_>) -> Result<(), String> {
-    let DatabaseView { target, status, .. } = database;
+    let (target, status) = (&database.target, &database.status);
     if Effect::of_object(database.object).is_none() {
         return Err(
             "this version of covenant cannot read its policy or status. Use the version of the controller"
@@ -42,7 +42,7 @@ pub(super) fn check_database(database: &DatabaseView<'_>) -> Result<(), String> 
         );
     }
 
-    if database.wants_hand_back() || status.hand_back_pending == Some(true) {
+    if database.wants_hand_back || database.is_being_handed_back() {
         return Err(format!(
             "it is being handed back to a Tenant. To follow that: {}",
             target.command("status")
@@ -82,15 +82,14 @@ fn failed_check(condition: &Condition) -> String {
 /// Fails unless the Database is Released, Available, or on its way from the one to the other.
 fn require_unused(database: &DatabaseView<'_>) -> Result<(), String> {
     let status = &database.status;
-    let phase = database.phase();
-    let is_reserved = database.holder().is_some();
+    let phase = database.phase().unwrap_or(DatabasePhase::Pending);
+    let is_reserved = database.tenant_ref.is_some();
     let is_unused = match phase {
         DatabasePhase::Released if is_reserved => database.release_of_holder().is_some(),
         // The controller has not seen the re-opening yet.
         DatabasePhase::Released => status.release.is_some(),
         DatabasePhase::Pending => {
-            let has_had_team = status.last_release.is_some() || database.former_uid().is_some();
-            !is_reserved && status.tenant_ref.is_none() && has_had_team
+            !is_reserved && status.tenant_ref.is_none() && database.former_team().is_some()
         }
         DatabasePhase::Available => !is_reserved && status.tenant_ref.is_none(),
         _ => false,
@@ -112,7 +111,7 @@ fn require_unused(database: &DatabaseView<'_>) -> Result<(), String> {
 }
 
 fn require_unabandoned(database: &DatabaseView<'_>) -> Result<(), String> {
-    if !database.is_abandoned() {
+    if !database.is_abandoned {
         return Ok(());
     }
     Err(format!(
@@ -151,7 +150,7 @@ pub(crate) fn check_surroundings(
 ) -> Result<(), String> {
     // Any team can name any Database, so a waiting Tenant must not be able to keep a drop from finishing.
     let waiting = waiting_for(&database.target, &surroundings.tenants);
-    if !waiting.is_empty() && !database.is_marked() {
+    if !waiting.is_empty() && !database.is_marked_for_drop {
         return Err(format!(
             "it is named in spec.databaseRef of {}, which waits for the data. If the data is to go, ask the team to \
              delete each such Tenant, and check that no GitOps tool recreates it",
@@ -159,7 +158,7 @@ pub(crate) fn check_surroundings(
         ));
     }
 
-    let title = database.instance();
+    let title = database.instance_target();
     let Some(instance) = &surroundings.instance else {
         return Err(format!(
             "there is no {title}, which Covenant needs to reach the server. Create it again first"
@@ -172,8 +171,8 @@ pub(crate) fn check_surroundings(
         ));
     }
 
-    let confirmed = annotation(database.object, CONFIRMED_INSTANCE_ANNOTATION).and_then(Value::as_str);
-    if ![database.status.instance_uid.as_deref(), confirmed].contains(&Some(uid(instance))) {
+    let trusted = [&database.status.instance_uid, &database.confirmed_instance].map(Option::as_deref);
+    if !trusted.contains(&Some(uid(instance))) {
         return Err(format!(
             "{title} was created again, and may lead to another server. If it is the same server, first set the Database's \
              annotation confirmed-instance-uid; see docs/reference/annotations.md"

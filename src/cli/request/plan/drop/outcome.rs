@@ -66,7 +66,7 @@ pub(crate) fn state(database: &DatabaseView<'_>) -> String {
     let release = database.release_of_holder();
     let is_released_for_drop =
         release.is_some_and(|release| release.policy.as_deref() == Some(ReclaimPolicy::Delete.as_str()));
-    if database.is_deleting || is_released_for_drop {
+    if database.metadata.is_deleting || is_released_for_drop {
         return format!(
             "Its deletion goes on; {STOP_A_DROP}. To see what becomes of the data: {}",
             target.command("status")
@@ -75,24 +75,27 @@ pub(crate) fn state(database: &DatabaseView<'_>) -> String {
 
     let again = format!("To try again: {}", target.command("drop"));
     if release.is_some() {
-        return format!("It is {}, and nothing was dropped. {again}", database.phase());
+        return format!(
+            "It is {}, and nothing was dropped. {again}",
+            database.phase().unwrap_or(DatabasePhase::Pending)
+        );
     }
 
-    let is_closed = database.is_marked() && unfinished_drop::is_reported(database.object);
+    let is_closed = database.is_marked_for_drop && unfinished_drop::is_reported(database.object);
     let (state, next_step) = if let Some(holder) = database.holder() {
         let advice = "If that Tenant must not have the data, see docs/details/deletion.md#if-another-tenant-got-the-database";
         (format!("It belongs to {holder}"), advice.to_owned())
-    } else if database.is_marked() {
+    } else if database.is_marked_for_drop {
         let state = unfinished_drop::state(is_closed);
         (state.to_owned(), unfinished_drop::ways_on(&target.name, database.object).join(". "))
-    } else if database.phase() == DatabasePhase::Available {
+    } else if database.phase() == Some(DatabasePhase::Available) {
         ("It is Available, so any Tenant can take it with its data".to_owned(), again)
     } else {
         ("It is open, so any Tenant can take it with its data once it is Available".to_owned(), again)
     };
 
     if !database.has_delete_policy() {
-        let policy = database.spec.reclaim_policy.as_str();
+        let policy = database.reclaim_policy.as_str();
         format!("Nothing was dropped. {state}. Its policy is {policy}. {next_step}")
     } else if is_closed {
         format!(

@@ -4,7 +4,6 @@ use serde_json::Value;
 
 use super::checks::Surroundings;
 use crate::api::postgresql_instance::EffectiveInstance;
-use crate::cli::request::plan::hand_back::asks_for;
 use crate::cli::request::plan::waiting::{titles, waiting_for};
 use crate::cli::view::{DatabaseView, Target, TenantView};
 
@@ -12,12 +11,12 @@ pub(crate) fn effect(database: &DatabaseView<'_>, surroundings: &Surroundings) -
     let status = &database.status;
     let mut sentences = vec![format!(
         "this drops the database {:?} on {}{}, with all its data, for good.",
-        database.spec.database.unwrap_or_default(),
-        database.instance(),
+        database.database.as_str(),
+        database.instance_target(),
         surroundings.instance.as_ref().map_or_default(address)
     )];
 
-    let role = database.spec.login_role.unwrap_or_default();
+    let role = database.login_role.as_str();
     sentences.push(if database.is_import() {
         format!("The imported role {role:?} stays, with its password.")
     } else if let Some(twin) = &status.twin_role {
@@ -64,17 +63,17 @@ fn address(instance: &Value) -> String {
 
 /// The sentences about the last Tenant, and about a recreated one.
 fn former_tenant(database: &DatabaseView<'_>, tenants: &[Value]) -> Vec<String> {
-    let release = database.latest_release();
-    let Some(former) = release.and_then(|release| release.tenant_ref.as_ref()) else {
+    let Some(former) = database.released_tenant() else {
         return vec!["No former Tenant is recorded.".to_owned()];
     };
 
     let former = Target::tenant(&former.namespace, &former.name);
-    let time = release.and_then(|release| release.released_at.as_deref()).unwrap_or("an unknown time");
+    let time =
+        database.latest_release().and_then(|it| it.released_at.as_deref()).unwrap_or("an unknown time");
     let mut sentences = vec![format!("It belonged to {former} until {time}.")];
 
     let waits = |tenant: TenantView<'_>| {
-        tenant.target == former && !tenant.is_deleting && asks_for(&tenant, database)
+        tenant.target == former && !tenant.metadata.is_deleting && database.is_asked_for_by(&tenant)
     };
     if tenants.iter().map(TenantView::of).any(waits) {
         sentences.push(format!("A new {former} waits for this data, and will start empty instead."));
@@ -84,6 +83,6 @@ fn former_tenant(database: &DatabaseView<'_>, tenants: &[Value]) -> Vec<String> 
 
 /// A Tenant with `spec.databaseRef` does not name its Instance, so it counts on any.
 fn may_be_guest(tenant: &TenantView<'_>, database: &DatabaseView<'_>) -> bool {
-    tenant.host_database().is_some_and(|name| database.spec.database == Some(name))
-        && tenant.spec.instance().is_none_or(|name| database.spec.instance == Some(name))
+    tenant.delivery.database.as_ref() == Some(&database.database)
+        && tenant.instance().is_none_or(|name| database.instance == name)
 }

@@ -2,6 +2,7 @@
 
 use super::checks::{check_database, loss_of};
 use crate::api::conditions::{ConditionStatus, DatabaseCondition, DatabaseReason};
+use crate::api::names::DATABASE_FINALIZER;
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::{Release, ServerIdentity};
 use crate::api::stored_phrases::UNVERIFIED;
@@ -42,7 +43,7 @@ impl Agreement {
     pub(crate) fn of(database: &DatabaseView<'_>) -> Result<Self, String> {
         check_database(database)?;
         Ok(Self {
-            uid: database.uid.to_owned(),
+            uid: database.metadata.uid.clone(),
             release: database.latest_release().cloned(),
             identity: database.status.identity.clone(),
         })
@@ -58,11 +59,11 @@ impl Agreement {
         }
         check_database(database)?;
 
-        if !database.is_marked() {
+        if !database.is_marked_for_drop {
             if stage == Stage::Agreed {
                 return Ok(Step::Mark);
             }
-            let cause = if database.holder().is_some() {
+            let cause = if database.tenant_ref.is_some() {
                 "something has put spec.tenantRef back"
             } else {
                 "its annotation drop-requested is gone, as after covenant reopen"
@@ -71,7 +72,7 @@ impl Agreement {
         }
 
         // Without the finalizer, the object would vanish and leave the data.
-        if database.has_finalizer() && (is_policy_set || is_available(database)) {
+        if database.metadata.has_finalizer(DATABASE_FINALIZER) && (is_policy_set || is_available(database)) {
             return Ok(Step::Delete);
         }
         if is_policy_set {
@@ -81,7 +82,7 @@ impl Agreement {
     }
 
     fn require_same_data(&self, database: &DatabaseView<'_>, is_policy_set: bool) -> Result<(), String> {
-        if database.uid != self.uid || database.is_deleting {
+        if database.metadata.uid != self.uid || database.metadata.is_deleting {
             return Err("someone else has deleted it in the meantime".to_owned());
         }
         if let Some(holder) = database.holder()
@@ -100,14 +101,14 @@ impl Agreement {
 }
 
 fn is_available(database: &DatabaseView<'_>) -> bool {
-    database.phase() == DatabasePhase::Available
+    database.phase() == Some(DatabasePhase::Available)
         && current_ready(database.object).is_some_and(|ready| ready.status == ConditionStatus::True)
 }
 
 /// What the deletion of the Database with this UID waits for. `None` once the controller has finished with it, even if
 /// another finalizer keeps the object.
 pub(crate) fn deletion_progress(deleted_uid: &str, database: &DatabaseView<'_>) -> Option<Progress> {
-    if database.uid != deleted_uid || !database.has_finalizer() {
+    if database.metadata.uid != deleted_uid || !database.metadata.has_finalizer(DATABASE_FINALIZER) {
         return None;
     }
     Some(waiting("the controller to drop the database", database))

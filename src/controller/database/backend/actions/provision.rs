@@ -60,7 +60,15 @@ impl Worker<'_> {
                 );
             }
             Creation::Open => {
-                connection.admin_session().await?.open_database(name, role).await?;
+                let session = connection.admin_session().await?;
+                session.open_database(name, role).await?;
+                // A new database gets its comment here, because `Action::RecordTenant` would read all objects again.
+                if let Some(tenant) = self.database.tenant_name()
+                    && stored.is_some_and(|stored| stored.credential.rotation.names(&tenant))
+                    && let Some(found) = ownership.database.ours()
+                {
+                    session.record_tenant(name, found, &tenant).await?;
+                }
                 self.report_change(
                     ChangeKind::DatabaseOpened,
                     format!("Opened database {name:?} to its owner"),

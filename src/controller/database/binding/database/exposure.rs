@@ -23,7 +23,9 @@ pub(super) fn verified_notes(planner: &Planner<'_>) -> Vec<String> {
         .collect();
     // A former Tenant's team may have let other roles connect. Keep warning of them under the next Tenant, which may have
     // bound the Database before anyone could read the warning.
-    let is_unbound_or_reused = database.tenant_ref.is_none() || database.status.last_release.is_some();
+    let is_unbound_or_reused = database.tenant_ref.is_none()
+        || database.status.last_release.is_some()
+        || planner.context.hold(database, planner.graph.bound_tenant(database)).is_some();
     // If the roles could not be read, `reach` is empty, and only the note in `other_roles` says that the check has failed.
     let is_reach_unknown = database.is_import() && exposure.is_unknown;
     if is_unbound_or_reused || exposure.is_after_revocation || is_reach_unknown {

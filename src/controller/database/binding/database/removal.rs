@@ -115,7 +115,7 @@ fn may_be_locking_out(planner: &Planner<'_>) -> bool {
 
     // A team has used the Database, which has not been verified since it lost `spec.tenantRef`.
     let is_reopening = database.tenant_ref.is_none()
-        && (database.status.twin_role.is_some() || database.former_holder().is_some())
+        && (database.status.twin_role.is_some() || database.former_team().is_some())
         && !matches!(
             database.reason(),
             Some(DatabaseReason::Available | DatabaseReason::FormerAccessRemains)

@@ -8,7 +8,6 @@ use serde_json::{Value, json};
 use super::build::instance;
 use crate::controller::database::binding::{Graph, Lease, Object, Operation, Outcome, Read, Status};
 use crate::objects::{Database, Instance, Metadata, ObjectKey, Resource, Target, Tenant};
-use crate::rules::finding::Findings;
 
 /// The objects in the simulated API server. Tenants are keyed by `namespace/name`, all others by name.
 #[derive(Clone, Debug, Default)]
@@ -195,7 +194,7 @@ impl Server {
                 let mut whole = body.clone();
                 whole["metadata"]["uid"] = json!("new");
                 whole["metadata"]["resourceVersion"] = json!("new");
-                self.create_database(Database::of_object(&whole, &Findings::new()).unwrap());
+                self.create_database(Database::of_object(&whole));
             }
             Operation::ReplaceStatus { object, status } => match status {
                 Status::Tenant(status) => {

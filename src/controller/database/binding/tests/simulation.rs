@@ -155,12 +155,15 @@ impl Simulation {
         self.random.chance(self.config.faults)
     }
 
-    fn observation(&self, generation: i64) -> Observation {
+    fn observation(&self, database: &Database) -> Observation {
         match self.server.instances.get("main").filter(|_| self.config.verified) {
             Some(instance) => Observation::Verified {
-                generation,
+                generation: database.metadata.generation,
                 instance_uid: instance.metadata.uid.clone(),
-                verification: Verification::default(),
+                verification: Verification {
+                    is_locked_out: database.tenant_ref.is_none() && database.status.last_release.is_some(),
+                    ..Verification::default()
+                },
             },
             None => Observation::NotObserved,
         }

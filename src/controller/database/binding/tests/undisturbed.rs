@@ -95,7 +95,7 @@ fn second_tenant_binds_after_the_database_is_reopened() {
     assert_eq!(reason(&simulation), "NotAvailable", "an import is held");
 
     simulation.server.edit_database("legacy", |database| {
-        database.access_checked = database.former_holder().map(str::to_owned);
+        database.access_checked = database.former_team().map(str::to_owned);
     });
     settle(&mut simulation);
     assert_eq!(reason(&simulation), "BindingComplete");

@@ -125,7 +125,7 @@ impl Simulation {
             self.log.push(format!("administrator re-opens {name}"));
             self.server.edit_database(name, |database| {
                 database.tenant_ref = None;
-                database.access_checked = database.former_holder().map(str::to_owned);
+                database.access_checked = database.former_team().map(str::to_owned);
                 database.metadata.generation += 1;
             });
         }

@@ -56,8 +56,8 @@ pub(crate) fn released(
 
     if is_awaited {
         return format!(
-            "{former} is gone, and {state} A new tenant of this name waits for a hand-back. If it is the same team's, run: \
-             covenant hand-back pgdb/{name}"
+            "{former} is gone, and {state} A new tenant of this name waits for a hand-back, which keeps the password, so \
+             revoke that if it was another team's. If the data is meant for this tenant, run: covenant hand-back pgdb/{name}"
         );
     }
     format!("{former} is gone, and {state}{next_step}")

@@ -1,18 +1,16 @@
 //! Messages about a verified Database that not every Tenant may bind.
 
 use super::{AVAILABLE, NAMES};
-use crate::api::postgresql_database::reservation::Reservation;
 use crate::api::stored_phrases::ADMITS_NOBODY;
-use crate::controller::database::binding::observation::FormerAccess;
-use crate::objects::Database;
+use crate::objects::{Database, FormerAccess, Reservation};
 use crate::rules::text;
 
 /// The message of an Available Database, without its notes. Like that of an unfinished drop, it only names the command.
 pub(crate) fn available(database: &Database) -> String {
     match &database.reservation {
         Reservation::Anyone => AVAILABLE.to_owned(),
-        Reservation::Only { namespace, name } => {
-            format!("The database was verified, and is reserved for PostgreSQLTenant {namespace}/{name}.")
+        Reservation::Only(tenant) => {
+            format!("The database was verified, and is reserved for PostgreSQLTenant {tenant}.")
         }
         Reservation::Malformed => format!(
             "{ADMITS_NOBODY} the annotation reserved-for has a misspelt key, or its value is not NAMESPACE/NAME. Ask a \
@@ -28,6 +26,7 @@ pub(crate) fn available(database: &Database) -> String {
 /// The message of a held Database. Its notes name the roles that can connect.
 pub(crate) fn held(database: &Database, cause: &FormerAccess) -> String {
     const ASK: &str = "Ask an administrator of the PostgreSQL server to";
+    const UNBINDABLE: &str = "No tenant can bind it";
     const OTHERWISE: &str = "Covenant then continues within a minute. If no former team has that access";
     let (cause, condition) = match cause {
         FormerAccess::ImportedPassword => (
@@ -49,13 +48,23 @@ pub(crate) fn held(database: &Database, cause: &FormerAccess) -> String {
     };
 
     // Without `--for`, the command would also remove the reservation.
-    let recipient = match &database.reservation {
-        Reservation::Only { namespace, name } => format!(" --for {namespace}/{name}"),
-        _ => String::new(),
+    let (effect, recipient) = match (database.tenant_name(), &database.reservation) {
+        (Some(tenant), _) => ("The tenant gets no Secret", format!(" --for {tenant}")),
+        (None, Reservation::Only(tenant)) => (UNBINDABLE, format!(" --for {tenant}")),
+        (None, _) => (UNBINDABLE, String::new()),
     };
     format!(
-        "No tenant can bind the database, because its former team may still reach it: {cause} {condition}, a resource \
-         administrator can end the hold: covenant reopen pgdb/{} --access-checked{recipient}",
+        "{effect}, because the former team may still reach the database: {cause} {condition}, a resource administrator can \
+         end the hold: covenant reopen pgdb/{} --access-checked{recipient}",
         database.metadata.name
+    )
+}
+
+/// The message of a bound Tenant during a hold. It names neither the former team nor its roles.
+pub(crate) fn first_secret_is_held(database: &str) -> String {
+    format!(
+        "The tenant gets no Secret yet: a tenant of another or an unknown name had the database last, and its team may \
+         still reach the data. Ask a resource administrator to find the cause, and to end the hold: covenant status \
+         pgdb/{database}"
     )
 }

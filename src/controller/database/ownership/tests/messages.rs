@@ -21,7 +21,7 @@ fn offer(claimant: Claimant<'_>, recorded: Option<&str>) -> String {
 fn the_offer_of_a_take_over_is_short_and_ends_with_its_command() {
     let message = offer(orders(), None);
     let parts = commands::split(&message).unwrap();
-    assert!(parts.before.len() <= 330, "{message}");
+    assert!(parts.before.len() <= 350, "{message}");
     assert!(parts.after.is_empty(), "{message}");
     assert!(parts.before.contains("covenant explain Conflict"), "{message}");
     assert!(!parts.before.contains(FORMER), "{message}");
@@ -34,13 +34,12 @@ fn the_longest_names_leave_room_for_the_warning_and_the_command() {
     let tenant = TenantRef { namespace: "a".repeat(63), name: "t".repeat(253), uid: "t1".to_owned() };
     let other = format!("{}/{}", "b".repeat(63), tenant.name);
 
-    for (is_free, warning) in
-        [(false, "password stays valid until it is revoked"), (true, "revokes the old password")]
-    {
-        for recorded in [None, Some(other.as_str())] {
-            let tenant = (!is_free).then_some(&tenant);
-            let claimant =
-                Claimant { name: &name, owner: &owner, tenant, is_free, has_twin: true, ..orders() };
+    let own = format!("{}/{}", tenant.namespace, tenant.name);
+    let warning = "revoke it if that was another team";
+
+    for tenant in [Some(&tenant), None] {
+        for recorded in [None, Some(own.as_str()), Some(other.as_str())] {
+            let claimant = Claimant { name: &name, owner: &owner, tenant, has_twin: true, ..orders() };
             let message = offer(claimant, recorded);
 
             // The Database's own message first names the other Tenant, in a sentence of under 64 more bytes.

@@ -21,7 +21,6 @@ use crate::controller::database::credentials::{Credential, Owner, Password, Stor
 use crate::controller::database::duties::ActionResults;
 use crate::controller::database::rotation::Rotation;
 use crate::controller::database::server::Catalog;
-use crate::rules::finding::Findings;
 
 const DATABASE: &str = "postgresqldatabases/orders";
 const TENANT: &str = "postgresqltenants/shop";
@@ -96,9 +95,9 @@ impl Bench {
         api.put(TENANT, &tenant());
         let instance = fake_api::stored(&json!({"metadata": {"name": "main", "uid": "i1"}, "spec": {}}));
         let job = Job {
-            database: Database::of_object(&database(), &Findings::new()).unwrap(),
-            instance: Instance::of_object(&instance, &Findings::new()).unwrap(),
-            tenant: Tenant::of_object(&tenant(), &Findings::new()),
+            database: Database::of_object(&database()),
+            instance: Instance::of_object(&instance),
+            tenant: Some(Tenant::of_object(&tenant())),
         };
         let backend =
             PostgresBackend::new(api.client(), "own", Fence::open(), CredentialStore::new(api.client()));

@@ -25,7 +25,7 @@ async fn no_change_goes_ahead_without_the_objects_and_the_credential() {
 async fn a_guest_that_cannot_be_read_has_not_left() {
     let mut bench = Bench::new();
     let grants = json!({"spec": {"grants": [{"tenantRef": {"name": "guest"}, "access": "ReadOnly"}]}});
-    bench.job.tenant = Tenant::of_object(&merged(&tenant(), &grants), &Findings::new());
+    bench.job.tenant = Some(Tenant::of_object(&merged(&tenant(), &grants)));
     let guest = json!({"metadata": {"uid": "t2"}, "spec": {"databaseRef": {"name": "guest"}}});
     bench.api.put("postgresqltenants/guest", &merged(&tenant(), &guest));
     let known = bench.worker().read_guests(&GuestList::default()).await.unwrap();
@@ -153,7 +153,7 @@ async fn pods_and_secrets_that_cannot_be_read_are_not_absent() {
 async fn a_delivery_calls_neither_an_unread_credential_lost_nor_an_unread_secret_gone() {
     let bench = Bench::new();
     let delivered = merged(&tenant(), &json!({"status": {"binding": {"name": "main-shop-postgresql"}}}));
-    let tenant = Tenant::of_object(&delivered, &Findings::new()).unwrap();
+    let tenant = Tenant::of_object(&delivered);
     let deliver = async || bench.backend.deliver(&tenant, &bench.job, true).await.result.outcome;
     assert!(format!("{:?}", deliver().await).contains("is gone, and no current password"));
     for code in FAILURES {
@@ -172,7 +172,7 @@ async fn a_delivered_secret_is_compared_with_the_spec_while_the_endpoint_is_unkn
     bench.store("d1", &credential).await;
     let delivered = merged(&tenant(), &json!({"status": {"binding": {"name": "main-shop-postgresql"}}}));
     let deliver = async |change: Value| {
-        let tenant = Tenant::of_object(&merged(&delivered, &change), &Findings::new()).unwrap();
+        let tenant = Tenant::of_object(&merged(&delivered, &change));
         bench.backend.deliver(&tenant, &bench.job, true).await.result.outcome.unwrap()
     };
 

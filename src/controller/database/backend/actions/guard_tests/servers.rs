@@ -82,7 +82,7 @@ async fn with_two_logins() -> (PostgreSql, Bench) {
     let evidence = Some(bench.worker().connect_and_read_catalog().await.unwrap().1.identity());
     let verified = merged(&database(), &json!({"status": {"attempt": {}, "identity": evidence}}));
     bench.api.put(DATABASE, &verified);
-    bench.job.database = Database::of_object(&verified, &Findings::new()).unwrap();
+    bench.job.database = Database::of_object(&verified);
     (server, bench)
 }
 
@@ -173,7 +173,7 @@ async fn a_login_in_the_secret_counts_only_if_it_is_the_owner_or_acts_as_its_twi
     let (server, mut bench) = with_two_logins().await;
     sql(&server, "CREATE ROLE member LOGIN PASSWORD 'two' IN ROLE shop; ALTER ROLE member SET role = shop");
     let delivered = merged(&tenant(), &json!({"status": {"binding": {"name": "main-shop-postgresql"}}}));
-    bench.job.tenant = Tenant::of_object(&delivered, &Findings::new());
+    bench.job.tenant = Some(Tenant::of_object(&delivered));
     let worker = bench.worker();
 
     for (user, change, counts) in [
@@ -225,7 +225,7 @@ async fn a_new_import_waits_in_a_long_queue_only_for_a_server_that_answers() {
     let (_server, mut bench) = start(*MAJORS.end());
     let original = bench.job.database.clone();
     let import = json!({"spec": {"source": "Import", "tenantRef": null}});
-    bench.job.database = Database::of_object(&merged(&database(), &import), &Findings::new()).unwrap();
+    bench.job.database = Database::of_object(&merged(&database(), &import));
     bench.backend.inspect(&bench.job.instance).await.result.result.unwrap();
 
     let outcome = async |name: &str, is_down: bool| {
@@ -268,7 +268,7 @@ async fn an_import_is_refused_with_the_working_login_of_another_role() {
     let (_server, mut bench) = with_two_logins().await;
     let import =
         json!({"spec": {"source": "Import", "credentialRef": {"mount": "kubernetes", "path": "given"}}});
-    bench.job.database = Database::of_object(&merged(&database(), &import), &Findings::new()).unwrap();
+    bench.job.database = Database::of_object(&merged(&database(), &import));
     for (user, password) in [("shop", "one"), ("_shop", "two")] {
         bench.api.put("secrets/given", &json!({"stringData": {"username": user, "password": password}}));
         let observation = check(&bench).await.result.observation;

@@ -1,7 +1,8 @@
-//! Decides which Tenants may bind a Database that has none.
+//! Reads which Tenants a Database's annotations admit.
 
 use serde_json::Value;
 
+use super::ObjectName;
 use crate::api::{names, raw};
 use crate::format::{is_dns_label, is_dns_subdomain};
 
@@ -11,7 +12,7 @@ pub(crate) enum Reservation {
     #[default]
     Anyone,
     /// The Tenant in `reserved-for`.
-    Only { namespace: String, name: String },
+    Only(ObjectName),
     /// Nobody, because `reserved-for` is misspelt, or cannot name a Tenant.
     Malformed,
     /// Nobody, because the data was taken over by `former-uid`, and nobody has said who may have it.
@@ -24,7 +25,7 @@ impl Reservation {
         if let Some(value) = annotation(names::RESERVED_FOR_ANNOTATION) {
             return match value.split_once('/') {
                 Some((namespace, name)) if is_dns_label(namespace) && is_dns_subdomain(name) => {
-                    Self::Only { namespace: namespace.to_owned(), name: name.to_owned() }
+                    Self::Only(ObjectName::new(namespace, name))
                 }
                 _ => Self::Malformed,
             };
@@ -40,14 +41,6 @@ impl Reservation {
             return Self::TakenOver;
         }
         Self::Anyone
-    }
-
-    pub(crate) fn admits(&self, tenant_namespace: &str, tenant_name: &str) -> bool {
-        match self {
-            Self::Anyone => true,
-            Self::Only { namespace, name } => namespace == tenant_namespace && name == tenant_name,
-            Self::Malformed | Self::TakenOver => false,
-        }
     }
 }
 
@@ -70,6 +63,7 @@ mod tests {
     use crate::api::names::{
         FORMER_UID_ANNOTATION as FORMER, REOPENED_ANNOTATION as REOPENED, RESERVED_FOR_ANNOTATION as RESERVED,
     };
+    use crate::objects::Database;
 
     #[test]
     fn only_the_named_tenant_is_admitted_and_a_take_over_admits_nobody_by_itself() {
@@ -89,10 +83,11 @@ mod tests {
             (json!({FORMER: "b", REOPENED: "a"}), [false; 3]),
             (json!({FORMER: "a", REOPENED: "a", RESERVED: "shop/orders"}), [true, false, false]),
         ] {
-            let reservation = Reservation::of_object(&json!({"metadata": {"annotations": annotations}}));
+            let object = json!({"metadata": {"annotations": annotations}, "status": {"phase": "Available"}});
+            let database = Database::of_object(&object);
 
             let admitted = [("shop", "orders"), ("shop", "other"), ("other", "orders")]
-                .map(|(namespace, name)| reservation.admits(namespace, name));
+                .map(|(namespace, name)| database.availability().admits(&ObjectName::new(namespace, name)));
 
             assert_eq!(admitted, expected, "{annotations}");
         }

@@ -1,0 +1,125 @@
+//! Says who may have a Database, for the webhook, the controller and the command-line tool alike.
+//!
+//! A *hold* keeps a database from its next Tenant while the former team may still reach the data. A Database without a Tenant
+//! then cannot be bound, and a bound Tenant gets no first Secret.
+
+use super::{Database, ObjectName, REVOKED, Reservation, Tenant};
+use crate::api::conditions::{Condition, DatabaseCondition, DatabaseReason};
+use crate::api::phases::DatabasePhase;
+use crate::api::postgresql_database::Release;
+
+/// The Tenants that can bind a Database now.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Availability<'a> {
+    Open,
+    Reserved(&'a ObjectName),
+    Closed(Closure),
+}
+
+/// Why no Tenant can bind a Database. If there are several causes, the first one counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Closure {
+    /// It has `spec.tenantRef`, although that Tenant may be gone.
+    Assigned,
+    MarkedForDrop,
+    MalformedReservation,
+    /// Its data was taken over, and nobody has said who may have it.
+    TakenOver,
+    Deleting,
+    /// Its status shows that the former team may still reach the data.
+    Held,
+    /// The controller does not report it as Available.
+    Unverified,
+}
+
+/// Access to a database that a new password does not end.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum FormerAccess {
+    /// The database is imported, so Covenant cannot change its password.
+    ImportedPassword,
+    /// PUBLIC or another role can connect.
+    OtherRoles,
+    /// These roles cannot connect any more, but still have sessions.
+    Sessions(Vec<String>),
+    /// The catalog could not be read.
+    Unknown,
+}
+
+impl Availability<'_> {
+    pub(crate) fn admits(self, tenant: &ObjectName) -> bool {
+        self == Availability::Open || self == Availability::Reserved(tenant)
+    }
+}
+
+impl Database {
+    /// Who can bind the Database, as far as the object shows. A status can be stale or forged, so the controller also
+    /// requires a verification of its own.
+    pub(crate) fn availability(&self) -> Availability<'_> {
+        let is_available = self.phase() == Some(DatabasePhase::Available)
+            && self.status.release.is_none()
+            && self.recorded_tenant().is_none();
+        Availability::Closed(match &self.reservation {
+            _ if self.tenant_ref.is_some() => Closure::Assigned,
+            _ if self.is_marked_for_drop => Closure::MarkedForDrop,
+            Reservation::Malformed => Closure::MalformedReservation,
+            Reservation::TakenOver => Closure::TakenOver,
+            _ if self.metadata.is_deleting => Closure::Deleting,
+            _ if self.is_held() || self.shows_former_access() => Closure::Held,
+            _ if !is_available => Closure::Unverified,
+            Reservation::Only(tenant) => return Availability::Reserved(tenant),
+            Reservation::Anyone => return Availability::Open,
+        })
+    }
+
+    /// Whether the controller reports a hold.
+    pub(crate) fn is_held(&self) -> bool {
+        self.reason() == Some(DatabaseReason::FormerAccessRemains)
+    }
+
+    /// The cause of a hold. `found` is what a check has found on the server after the former team's password had ended.
+    pub(crate) fn hold(&self, tenant: Option<&Tenant>, found: Option<&FormerAccess>) -> Option<FormerAccess> {
+        if self.access_checked.as_deref() == Some(self.hold_id()) || tenant.is_some_and(Tenant::has_secret) {
+            return None;
+        }
+        if self.is_import() {
+            return self.changes_teams().then_some(FormerAccess::ImportedPassword);
+        }
+        found.cloned()
+    }
+
+    /// The UID of the last Tenant, or else that of the Database whose data this one has taken over.
+    pub(crate) fn former_team(&self) -> Option<&str> {
+        let annotated = self.last_tenant.as_ref().map(|tenant| tenant.uid.as_str());
+        self.latest_release().and_then(Release::tenant_uid).or(annotated).or(self.former_uid.as_deref())
+    }
+
+    /// The value of `access-checked` that ends a hold. It is another one for each team that leaves.
+    pub(crate) fn hold_id(&self) -> &str {
+        self.former_team().unwrap_or(&self.metadata.uid)
+    }
+
+    /// The phase Available can be older than a hold, because annotations change no generation.
+    fn shows_former_access(&self) -> bool {
+        let has_other_roles = self.status.former_password.as_deref() == Some(REVOKED)
+            && Condition::find(&self.status.conditions, DatabaseCondition::OtherRolesCanConnect.as_str())
+                .is_some();
+        let has_old_password = !self.is_import() && self.needs_revocation(None);
+        has_old_password || self.hold(None, has_other_roles.then_some(&FormerAccess::OtherRoles)).is_some()
+    }
+
+    /// Whether a team has had this import, and it is free or has a Tenant that may be another team's.
+    fn changes_teams(&self) -> bool {
+        let Some(next) = &self.tenant_ref else { return self.former_team().is_some() };
+        if self.last_tenant.as_ref() == Some(next) {
+            return false;
+        }
+
+        // The annotation is missing or behind if an earlier release has delivered the password, so the status must agree.
+        let annotated = self.last_tenant.as_ref().map(ObjectName::of_tenant);
+        let names: Vec<ObjectName> = annotated.into_iter().chain(self.released_tenant()).collect();
+        if names.is_empty() {
+            return self.former_uid.is_some();
+        }
+        names.iter().any(|name| *name != ObjectName::of_tenant(next))
+    }
+}
