@@ -1,10 +1,9 @@
 //! What a Database's spec and status say about its Tenant, its Instance and its deletion.
 
-use super::{Database, Instance, Metadata, ObjectName, Target, Tenant};
+use super::{Database, Effect, Instance, Metadata, ObjectName, Target, Tenant};
 use crate::api::names;
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::Release;
-use crate::api::postgresql_database::deletion::{Deletion, Effect};
 use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
 use crate::api::refs::TenantRef;
 
@@ -187,14 +186,7 @@ impl Database {
 
     /// Whether deleting the Database or its Tenant drops the database.
     pub(crate) fn is_dropped_on_deletion(&self) -> bool {
-        let deletion = Deletion {
-            policy: self.reclaim_policy,
-            tenant_uid: self.tenant_ref.as_ref().map(|tenant| tenant.uid.as_str()),
-            is_import: self.is_import(),
-            is_abandoned: self.is_abandoned,
-            status: &self.status,
-        };
-        deletion.effect() == Effect::Drops
+        self.deletion_effect() == Effect::Drops
     }
 
     /// Whether the status shows that provisioning has begun, or that the database was verified. If not, the server may still

@@ -2,6 +2,7 @@
 
 mod availability;
 mod database;
+mod deletion;
 mod grants;
 mod name;
 mod read;
@@ -13,6 +14,7 @@ mod tenant;
 use std::collections::BTreeMap;
 
 pub(crate) use self::availability::{Availability, Closure, FormerAccess};
+pub(crate) use self::deletion::Effect;
 pub(crate) use self::grants::{INHERITED, REVOKED};
 pub use self::name::ObjectName;
 pub(crate) use self::read::{annotation, stored};

@@ -6,13 +6,13 @@ use serde_json::Value;
 use crate::api::conditions::{
     Condition, ConditionStatus, DatabaseCondition, PodsCondition, PodsReason, READY,
 };
-use crate::api::postgresql_database::deletion::Effect;
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::secret_contract::WorkloadStatus;
 use crate::api::stored_phrases::{DROP_PENDING, LAST_SEEN, NEVER_READY, has_drop_warning};
 use crate::api::{Kind, names, raw};
 use crate::cli::json::conditions;
 use crate::format::shell::quote;
+use crate::objects::Effect;
 use crate::rules::restart_advice;
 
 /// The reasons whose remedy is a restart.

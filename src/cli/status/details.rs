@@ -5,13 +5,13 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::events::age;
-use crate::api::postgresql_database::deletion::Effect;
 use crate::api::postgresql_database::effective::{EffectiveDatabase, ReclaimPolicy};
 use crate::api::postgresql_instance::{EffectiveInstance, PostgreSQLInstanceStatus};
 use crate::api::{Kind, names};
 use crate::cli::json::{name_of, namespace_of};
 use crate::cli::server::Server;
 use crate::cli::view::{DatabaseView, TenantView, status_of};
+use crate::objects::Effect;
 
 /// The facts about one database or server. `None` stands for unknown or absent.
 #[derive(Debug, Default, Serialize)]

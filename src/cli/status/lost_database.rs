@@ -3,10 +3,9 @@
 use serde_json::Value;
 
 use crate::api::conditions::{Condition, DatabaseReason, READY};
-use crate::api::postgresql_database::deletion::Effect;
 use crate::cli::view::DatabaseView;
 use crate::format::shell::quote;
-use crate::objects::Database;
+use crate::objects::{Database, Effect};
 
 /// The Ready condition of a Database without a Tenant, if it reports `DatabaseLost`.
 pub(crate) fn loss(database: &Value) -> Option<Condition> {

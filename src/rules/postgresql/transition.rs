@@ -6,11 +6,11 @@
 use serde_json::Value;
 
 use super::{invalid, stored};
-use crate::api::names::TENANT_DATABASE_PREFIX;
 use crate::api::postgresql_database::effective::{EffectiveDatabase, EffectiveTenantRef, ReclaimPolicy};
 use crate::api::postgresql_tenant::effective::EffectiveTenant;
 use crate::api::{Kind, Message, raw, texts};
 use crate::go::quote::quote;
+use crate::objects::{self, Tenant};
 use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
@@ -196,23 +196,11 @@ fn check_binding(
         Some(live) if raw::is_deleting(live) => {
             Some(refused_binding(Message::new("cannot be set to a tenant that is being deleted", "")))
         }
-        Some(live) if asks_for(live, raw::name_of(object)) => None,
+        Some(live) if Tenant::new(live, objects::stored(live)).names(raw::name_of(object)) => None,
         // The Tenant does not exist or asks for another Database. One answer for both reveals nothing about other namespaces.
         _ => {
             let field = FieldPath::dotted("spec.tenantRef.uid");
             Some(Finding::not_found(RuleId::DatabaseBinding, field, Shown::text(uid)))
-        }
-    }
-}
-
-/// Whether `tenant` asks for the Database called `name`.
-fn asks_for(tenant: &Value, name: &str) -> bool {
-    let effective = EffectiveTenant::of_object(tenant);
-    match effective.source.database_ref() {
-        Some(wanted) => wanted == name,
-        None => {
-            effective.source.provision().is_some()
-                && name.strip_prefix(TENANT_DATABASE_PREFIX) == Some(raw::uid(tenant))
         }
     }
 }

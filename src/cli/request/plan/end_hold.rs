@@ -50,7 +50,7 @@ impl Plan for EndHold {
 
     fn observe(&mut self, objects: &Objects) -> Progress {
         let database = DatabaseView::of(&objects.object);
-        if database.tenant_ref != self.tenant || database.hold_id() != self.hold_id {
+        if database.tenant_ref != self.tenant {
             return Progress::Failed("its Tenant was deleted in the meantime".to_owned());
         }
         if database.access_checked.as_ref() != Some(&self.hold_id) {

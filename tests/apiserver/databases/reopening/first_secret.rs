@@ -34,8 +34,9 @@ fn a_take_over_by_another_team_ends_the_former_teams_access_first() {
     let seen = lab.get(TENANT, "next").to_string();
     assert!(!seen.contains(&former_name), "{seen}");
     assert!(!seen.contains("friend"), "{seen}");
-    let report =
-        lab.run_command(&format!("! {}", shell(&message(&lab.get(TENANT, "next")), "covenant status")));
+    let told = message(&lab.get(TENANT, "next"));
+    let arguments: Vec<&str> = shell(&told, "covenant status").split(' ').skip(1).collect();
+    let report = world.run_covenant(&arguments).out;
     assert!(report.contains("--access-checked"), "{report}");
 
     // Only a confirmation for this Tenant ends the hold.

@@ -5,13 +5,13 @@ use serde_json::Value;
 use crate::api::conditions::{Condition, ConditionStatus, DatabaseCondition, DatabaseReason};
 use crate::api::names::ABANDON_ANNOTATION;
 use crate::api::phases::DatabasePhase;
-use crate::api::postgresql_database::deletion::Effect;
 use crate::cli::json::{is_deleting, uid};
 use crate::cli::request::plan::objects::{current_ready, unmet};
 use crate::cli::request::plan::waiting::{titles, waiting_for};
 use crate::cli::status::lost_database::{loss, way_out};
 use crate::cli::view::DatabaseView;
 use crate::format::shell::quote;
+use crate::objects::Effect;
 
 /// What a drop depends on besides the Database.
 pub(crate) struct Surroundings {

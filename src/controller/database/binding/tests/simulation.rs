@@ -155,13 +155,14 @@ impl Simulation {
         self.random.chance(self.config.faults)
     }
 
-    fn observation(&self, database: &Database) -> Observation {
+    fn observation(&self, database: Option<&Database>) -> Observation {
         match self.server.instances.get("main").filter(|_| self.config.verified) {
             Some(instance) => Observation::Verified {
-                generation: database.metadata.generation,
+                generation: database.map_or(0, |database| database.metadata.generation),
                 instance_uid: instance.metadata.uid.clone(),
                 verification: Verification {
-                    is_locked_out: database.tenant_ref.is_none() && database.status.last_release.is_some(),
+                    is_locked_out: database
+                        .is_some_and(|it| it.tenant_ref.is_none() && it.status.last_release.is_some()),
                     ..Verification::default()
                 },
             },
@@ -171,7 +172,7 @@ impl Simulation {
 
     fn plan(&self, graph: &Graph, key: &ObjectKey, tried: Option<Tried>) -> Step {
         let context = |database: Option<&Database>| Context {
-            observation: self.observation(database.map_or(0, |database| database.metadata.generation)),
+            observation: self.observation(database),
             withdrawal: Withdrawal::Done,
             crds: Crds::Installed,
             tried,

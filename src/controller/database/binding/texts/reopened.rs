@@ -63,8 +63,7 @@ pub(crate) fn held(database: &Database, cause: &FormerAccess) -> String {
 /// The message of a bound Tenant during a hold. It names neither the former team nor its roles.
 pub(crate) fn first_secret_is_held(database: &str) -> String {
     format!(
-        "The tenant gets no Secret yet: a tenant of another or an unknown name had the database last, and its team may \
-         still reach the data. Ask a resource administrator to find the cause, and to end the hold: covenant status \
-         pgdb/{database}"
+        "The tenant gets no Secret yet: the database is changing teams, and not all earlier access is known to have ended. \
+         Ask a resource administrator to find the cause, and to end the hold: covenant status pgdb/{database}"
     )
 }

@@ -3,21 +3,10 @@
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::PostgreSQLDatabaseStatus;
-use super::effective::{EffectiveDatabase, ReclaimPolicy, Source};
-use crate::api::{names, raw};
-
-/// The fields of a Database that decide what happens to its data.
-pub(crate) struct Deletion<'a> {
-    /// `spec.reclaimPolicy`.
-    pub(crate) policy: ReclaimPolicy<'a>,
-    /// The UID in `spec.tenantRef`.
-    pub(crate) tenant_uid: Option<&'a str>,
-    pub(crate) is_import: bool,
-    /// Whether the Database has the annotation `abandon`.
-    pub(crate) is_abandoned: bool,
-    pub(crate) status: &'a PostgreSQLDatabaseStatus,
-}
+use super::Database;
+use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
+use crate::api::postgresql_database::effective::ReclaimPolicy;
+use crate::api::raw;
 
 /// What deleting a Database or its Tenant does to the data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,23 +18,20 @@ pub(crate) enum Effect {
     Keeps,
 }
 
-impl Deletion<'_> {
-    /// Decides whether the data is dropped. The spec must say Delete, so a forged status alone cannot cause a drop.
-    pub(crate) fn effect(&self) -> Effect {
-        if self.policy != ReclaimPolicy::Delete {
+impl Database {
+    /// What deleting the Database or its Tenant does. The spec must say Delete, so a forged status alone cannot cause a drop.
+    pub(crate) fn deletion_effect(&self) -> Effect {
+        if !self.has_delete_policy() {
             return Effect::Keeps;
         }
-        if self.frozen_policy().is_some_and(|policy| policy != ReclaimPolicy::Delete.as_str()) {
+        // The policy of a release no longer applies once a hand-back or a re-opening has changed `spec.tenantRef`.
+        let frozen_policy = self.release_of_holder().and_then(|release| release.policy.as_deref());
+        if frozen_policy.is_some_and(|policy| policy != ReclaimPolicy::Delete.as_str()) {
             return Effect::KeepsByRelease;
         }
         // An import counts only once it is verified, because its name alone may refer to another team's database.
-        let has_data = self.status.identity.is_some() || (!self.is_import && self.status.attempt.is_some());
+        let has_data = self.status.identity.is_some() || (!self.is_import() && self.status.attempt.is_some());
         if has_data && !self.is_abandoned { Effect::Drops } else { Effect::Keeps }
-    }
-
-    /// The policy in `status.release`. It no longer applies once a hand-back or a re-opening has changed `spec.tenantRef`.
-    fn frozen_policy(&self) -> Option<&str> {
-        self.status.release_of(self.tenant_uid?)?.policy.as_deref()
     }
 }
 
@@ -63,17 +49,7 @@ impl Effect {
             Some(stored) => PostgreSQLDatabaseStatus::deserialize(stored).ok()?,
             None => PostgreSQLDatabaseStatus::default(),
         };
-
-        let effective = EffectiveDatabase::of_object(database);
-        let annotations = database.pointer("/metadata/annotations");
-        let deletion = Deletion {
-            policy: effective.reclaim_policy,
-            tenant_uid: effective.tenant.map(|tenant| tenant.uid.unwrap_or_default()),
-            is_import: effective.source == Some(Source::Import),
-            is_abandoned: raw::text(annotations, names::ABANDON_ANNOTATION).is_some(),
-            status: &status,
-        };
-        Some(deletion.effect())
+        Some(Database::new(database, status).deletion_effect())
     }
 }
 
@@ -145,11 +121,11 @@ mod tests {
             let annotations = json!({"database.ayatori.ddupan.top/drop-requested": value});
             let mut database =
                 json!({"metadata": {"annotations": annotations}, "spec": {}, "status": {"identity": {}}});
-            assert!(crate::objects::Database::of_object(&database).is_marked_for_drop, "{value}");
+            assert!(Database::of_object(&database).is_marked_for_drop, "{value}");
             assert_eq!(Effect::of_object(&database), Some(Keeps));
 
             database["spec"]["tenantRef"] = json!({"uid": "a"});
-            assert!(!crate::objects::Database::of_object(&database).is_marked_for_drop, "{value}");
+            assert!(!Database::of_object(&database).is_marked_for_drop, "{value}");
         }
     }
 
