@@ -22,6 +22,7 @@ impl Run<'_> {
         match action {
             Action::Create(rotation) => self.create(name, rotation),
             Action::Bind(rotation) => drop(self.new_team(name, rotation)),
+            Action::Transfer(transfer) => self.transfer(name, transfer),
             Action::SetRotation(rotation) => {
                 let edit = json!({"spec": {"rotation": spec_of(rotation)}});
                 lab.patch(TENANT, self[name].tenant(), &edit).unwrap();
@@ -104,6 +105,7 @@ impl Run<'_> {
 
     fn new_team(&mut self, name: Name, rotation: Rotation) -> Value {
         let tenant = format!("{}-{}", name.as_str(), self.step);
+        self[name].is_provisioned_by_tenant = self[name].tenants.is_empty();
         self[name].tenants.push(tenant);
         self[name].owed_after_hand_back.clear();
         self.create_tenant(name, rotation, Map::new())
@@ -119,15 +121,13 @@ impl Run<'_> {
         self.create_tenant(name, expected.rotation, annotations.collect());
     }
 
-    /// Creates the database's current Tenant in the cluster. The first Tenant of a database uses `spec.provision`; later
-    /// ones use `spec.databaseRef`.
-    fn create_tenant(&self, name: Name, rotation: Rotation, annotations: Map<String, Value>) -> Value {
+    /// Creates the database's current Tenant in the cluster.
+    pub fn create_tenant(&self, name: Name, rotation: Rotation, annotations: Map<String, Value>) -> Value {
         let (lab, record) = (&self.world.lab, &self[name]);
-        let mut spec = match record.tenants.len() {
-            1 => {
-                json!({"provision": {"instanceRef": {"name": "main"}, "database": record.owner, "loginRole": record.owner}})
-            }
-            _ => json!({"databaseRef": {"name": record.database}}),
+        let mut spec = if record.is_provisioned_by_tenant {
+            json!({"provision": {"instanceRef": {"name": "main"}, "database": record.owner, "loginRole": record.owner}})
+        } else {
+            json!({"databaseRef": {"name": record.database}})
         };
         spec["secretName"] = json!(record.tenant());
         spec["rotation"] = spec_of(rotation);

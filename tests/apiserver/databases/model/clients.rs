@@ -48,6 +48,8 @@ impl Login {
 struct Watched {
     /// Every login seen in a Secret, oldest first, with one entry per password.
     logins: Vec<Login>,
+    /// The name of every Secret that has had a login, oldest first, with one entry per UID.
+    secrets: Vec<String>,
     /// The logins that came back to a Secret after it had replaced them.
     relapses: Vec<Login>,
     /// The Secrets for which that is expected, because the test restores them from an older backup.
@@ -65,6 +67,9 @@ impl Watched {
             self.bookmark = secret.metadata.resource_version;
             return;
         };
+        if !self.ports.contains_key(&secret.metadata.uid) {
+            self.secrets.push(login.secret.clone());
+        }
         let former_port =
             self.ports.insert(secret.metadata.uid, login.port).filter(|port| *port != login.port);
         self.redirections.extend(former_port.map(|port| (login.secret.clone(), port)));
@@ -161,6 +166,15 @@ impl Clients {
     pub fn delivered(&self, secrets: &[String]) -> Vec<Login> {
         let watched = self.watched.lock().unwrap();
         watched.logins.iter().filter(|login| secrets.contains(&login.secret)).cloned().collect()
+    }
+
+    pub fn secret_count(&self) -> usize {
+        self.watched.lock().unwrap().secrets.len()
+    }
+
+    /// Whether a Secret with this name has appeared since [`Self::secret_count`] was `count`.
+    pub fn has_secret_after(&self, count: usize, name: &str) -> bool {
+        self.watched.lock().unwrap().secrets[count..].iter().any(|secret| secret == name)
     }
 
     /// Returns a login that came back to a Secret after another had replaced it.

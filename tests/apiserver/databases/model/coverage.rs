@@ -6,6 +6,7 @@ use super::held_login::held_ending;
 use super::reopening::has_friend;
 use super::state::{Stage, State};
 use super::steps::{Access, Action, Annotation, ExtraFault, Name, Outage, Sharing, Step};
+use super::ways::{Traces, Transfer, Way};
 use super::{STEPS, draw, seeds, step_count};
 
 /// Describes a step without its numbers and flags. A drop and a re-opening count as other kinds while the twin is in use.
@@ -46,6 +47,7 @@ fn kind(step: Step, before: &State, after: &State) -> String {
         Action::MarkForDrop => format!("MarkForDrop when {:?}", before[name].stage),
         Action::Create(_) => "Create".to_owned(),
         Action::Bind(_) => "Bind".to_owned(),
+        Action::Transfer(_) => "Transfer".to_owned(),
         _ => format!("{action:?}"),
     }
 }
@@ -108,6 +110,28 @@ fn kind_of_ending(step: Step, before: &State) -> Option<String> {
     Some(format!("{kind} during {outage:?}"))
 }
 
+/// Describes a transfer by each of its aspects. Only a hold shows most of them, so they count only with one.
+fn kinds_of_transfer(transfer: Transfer) -> Vec<String> {
+    let Transfer { way, has_same_name, traces, is_restored, .. } = transfer;
+    if transfer.keeps_team() {
+        return transfer.friend.map(|_| "a take-over for the same name".to_owned()).into_iter().collect();
+    }
+    let crash =
+        transfer.crash.map(|_| format!("a crash in a transfer that binds first: {}", way.binds_first()));
+    let Some(ending) = transfer.hold() else { return crash.into_iter().collect() };
+
+    let stage = if way.binds_first() { "bound" } else { "unbound" };
+    let kinds = [
+        Some(format!("a hold after {way:?}")),
+        Some(format!("{ending:?} while {stage}")),
+        is_restored.then(|| format!("a restore while held and {stage}")),
+        has_same_name.then(|| "a re-opening for the same name".to_owned()),
+        (way == Way::TakeOver && traces != Traces::Intact).then(|| format!("a take-over with {traces:?}")),
+        crash,
+    ];
+    kinds.into_iter().flatten().collect()
+}
+
 fn kinds(seeds: impl IntoIterator<Item = u64>, count: usize) -> BTreeSet<String> {
     let mut kinds = BTreeSet::new();
     for seed in seeds {
@@ -124,6 +148,9 @@ fn kinds(seeds: impl IntoIterator<Item = u64>, count: usize) -> BTreeSet<String>
                 .extend(held_ending(number, step, &before).map(|kind| format!("a login held across {kind}")));
             if matches!(step, Step::On(name, Action::Reopen) if has_friend(number, name, &before)) {
                 kinds.insert("Reopen with a friend".to_owned());
+            }
+            if let Step::On(_, Action::Transfer(transfer)) = step {
+                kinds.extend(kinds_of_transfer(transfer));
             }
             state.settle();
         }

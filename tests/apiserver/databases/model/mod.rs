@@ -8,11 +8,11 @@
 //! - `run` executes them, with `actions`, `obstacles`, `full_server`, `reader`, `partner`, `restores`, `older_backup` and
 //!   `failover`. `faults` makes the controller's requests fail, and `administrator` follows the advice in its messages.
 //! - `held_login` keeps a login under way while access ends.
-//! - `reopening` re-opens a Database, also while its former team has a second login.
+//! - `reopening` re-opens a Database, and `transfers` passes one on to its next Tenant in each of the `ways`.
 //! - `unfinished_drop` marks a Database for a drop, and lets a rival ask for it.
 //! - `record` tracks *obligations*: effects that a step has requested and that Covenant has yet to produce.
-//! - `promises`, `readiness`, `teams`, `grants` and `withheld` check what must always hold, and `waiting` checks what must
-//!   eventually happen.
+//! - `promises`, `readiness`, `teams`, `former_team`, `grants` and `withheld` check what must always hold, and `waiting` checks
+//!   what must eventually happen.
 //! - `clients` observes the Secrets and the server for those checks.
 
 mod actions;
@@ -22,6 +22,7 @@ mod coverage;
 mod draw;
 mod failover;
 mod faults;
+mod former_team;
 mod full_server;
 mod grants;
 mod held_login;
@@ -38,8 +39,10 @@ mod run;
 mod state;
 mod steps;
 mod teams;
+mod transfers;
 mod unfinished_drop;
 mod waiting;
+mod ways;
 mod withheld;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -54,7 +57,7 @@ use steps::Step;
 
 /// The default seeds. Together they have every kind of step, which `coverage` checks, and many different pairs of a request
 /// and an obstacle. A change of the weights in `draw` changes the steps of every seed.
-const SEEDS: &str = "5880,5096,679,4308,7618,3317,6753,591";
+const SEEDS: &str = "171808,84590,82530,134873,30398,191388,38433,77925";
 const STEPS: usize = 40;
 
 /// The seeds of this run. `COVENANT_TEST_SEEDS` is a list such as `7` or `7,100-139`.

@@ -46,6 +46,7 @@ impl Run<'_> {
     pub fn check(&mut self) -> Snapshot {
         let events = std::mem::take(&mut self.faults.plan().events);
         let delivered = Name::ALL.map(|name| self.clients.delivered(&self[name].tenants));
+        let has_next_team = Name::ALL.map(|name| self.has_next_team(name));
         let all: Vec<Value> =
             [TENANT, DATABASE].into_iter().flat_map(|kind| self.world.lab.all(kind)).collect();
         let objects = Name::ALL.map(|name| Objects {
@@ -68,7 +69,7 @@ impl Run<'_> {
                 if let Some(latest) = delivered.last() {
                     self.check_isolation(name, latest, catalog);
                 }
-                self.check_friend(name, snapshot.of(name));
+                self.check_former_team(name, snapshot.of(name), has_next_team[name as usize], catalog);
                 self.check_disabled_login(name, catalog);
                 self.check_complete_rotation(name, &snapshot.of(name).tenant, &delivered, catalog);
                 self.remember_roles(name, catalog);
@@ -147,7 +148,8 @@ impl Run<'_> {
                 Task::Request(annotation, value) => {
                     has_value(objects.with(annotation), annotation.answer(), value)
                 }
-                Task::Reopen => matches!(objects.phase(), "Available" | "Bound"),
+                // While the server runs, `check_former_team` judges this.
+                Task::LockOut => snapshot.catalog.is_none() && objects.phase() == "Available",
                 Task::Drop => self.has_data(name) == Some(false) || objects.database.is_null(),
             };
             if is_reported && owed.needs_report && self.can_judge(&owed) {

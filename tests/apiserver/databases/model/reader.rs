@@ -12,7 +12,7 @@ use super::waiting::is_ready;
 /// The shared database, which belongs to no Tenant.
 pub const LIBRARY: &str = "library";
 /// The role whose members may connect to it. A privilege of the Tenant's own role would block that role's drop.
-const READERS: &str = "readers";
+pub const READERS: &str = "readers";
 
 /// Whether the Tenant has its Secret, and says which statement would let it into the shared database.
 pub fn reports_refusal(tenant: &Value) -> bool {

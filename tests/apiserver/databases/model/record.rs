@@ -5,7 +5,7 @@ use serde_json::Value;
 use tokio_postgres::Client;
 
 use super::clients::{Login, Role};
-use super::reopening::Friend;
+use super::former_team::FormerTeam;
 use super::steps::Annotation;
 
 /// What a test step has asked Covenant to do.
@@ -13,8 +13,8 @@ use super::steps::Annotation;
 pub enum Task {
     /// Reported when the object's status echoes this value of the `rotate` or `revoke` annotation.
     Request(Annotation, u32),
-    /// Reported when the Database has reached the phase Available or Bound.
-    Reopen,
+    /// Locks out the former team. Reported when the Database is Available, or its next Tenant has a Secret.
+    LockOut,
     /// Reported when the PostgreSQLDatabase object or the database on the server no longer exists.
     Drop,
 }
@@ -35,7 +35,7 @@ impl Obligation {
     pub fn annotation(&self) -> Option<Annotation> {
         match self.task {
             Task::Request(annotation, _) => Some(annotation),
-            Task::Reopen | Task::Drop => None,
+            Task::LockOut | Task::Drop => None,
         }
     }
 
@@ -92,6 +92,8 @@ pub struct Record {
     /// The names of all Tenants that have used this database, oldest first. Each Tenant's Secret has the same name as the
     /// Tenant.
     pub tenants: Vec<String>,
+    /// Whether the current Tenant has `spec.provision`, rather than `spec.databaseRef`.
+    pub is_provisioned_by_tenant: bool,
     pub data: Option<Data>,
     pub fate: Fate,
     /// Whether the database and its roles must be gone when the PostgreSQLDatabase is.
@@ -101,8 +103,8 @@ pub struct Record {
     /// The Tenant's unfinished `rotate` and `revoke` requests, saved when it was deleted. If a later step recreates the
     /// Tenant with the same annotations, the test expects these requests to be carried out.
     pub owed_after_hand_back: Vec<Obligation>,
-    /// A second login of the former team, until the test ends its access or confirms it with `access-checked`.
-    pub friend: Option<Friend>,
+    /// The team that had the database before its last re-opening or transfer.
+    pub former_team: Option<FormerTeam>,
     /// The requests that the Tenant's status has not echoed yet. When it does, the Secret must have a new password.
     pub undelivered: Vec<Obligation>,
     /// The login that the Secret must keep, because nothing has asked for another.

@@ -1,5 +1,7 @@
 //! The steps of the model-based test: actions of teams and administrators, outages and crashes.
 
+use super::ways::Transfer;
+
 /// Selects one of the test's two databases. After a database is dropped, a later step may create another with the same name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Name {
@@ -294,6 +296,8 @@ pub enum Action {
     CancelDrop,
     /// Creates a new Tenant that references the Available Database in `spec.databaseRef`.
     Bind(Rotation),
+    /// Passes the Released database on to a new Tenant.
+    Transfer(Transfer),
     /// Recreates the deleted Tenant from its manifest.
     Recreate,
     /// Binds the recreated Tenant to its old Database with the `hand-back` annotation.

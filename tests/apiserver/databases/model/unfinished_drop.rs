@@ -3,7 +3,6 @@
 use harness::lab::{DATABASE, TENANT};
 use serde_json::Value;
 
-use super::record::Task;
 use super::run::Run;
 use super::state::Stage;
 use super::steps::Name;
@@ -36,7 +35,7 @@ impl Run<'_> {
         self.dismiss_rival(name);
         // The re-opening takes effect only now. The phase is Available already, so it is no report of that.
         if self.state[name].stage == Stage::Available {
-            self.owe(name, Task::Reopen);
+            self.expect_lock_out(name);
             self[name].owed.last_mut().unwrap().needs_report = false;
         }
         self.world.remove_annotation(DATABASE, &self[name].database, "drop-requested");

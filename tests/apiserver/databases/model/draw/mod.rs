@@ -7,6 +7,7 @@ mod grants;
 mod overlaps;
 mod rollbacks;
 mod successors;
+mod transfers;
 mod unfinished_drops;
 
 use super::state::{Database, Stage, State};
@@ -39,7 +40,7 @@ pub fn steps(seed: u64, count: usize) -> Vec<Step> {
         state.apply(step);
         state.settle();
         steps.push(step);
-        drawn += 1;
+        drawn += transfers::length(step);
         steps.extend(reader.next(&state));
     }
 }
@@ -158,6 +159,7 @@ fn next(state: &State, random: &mut Random) -> Step {
         (when(is_running, 20), Step::CrashAtCommit { skipped: random.below(3) }),
     ]);
     choices.extend(rollbacks::choices(state, random));
+    choices.extend(transfers::choices(state, random));
     random.pick(&choices)
 }
 
@@ -211,6 +213,7 @@ fn is_possible(action: Action, database: &Database, outage: Option<Outage>) -> b
         | Action::Read(_)
         | Action::MarkForDrop
         | Action::CancelDrop
+        | Action::Transfer(_)
         | Action::ReuseNames => false,
         Action::Request(..)
         | Action::Start(_)

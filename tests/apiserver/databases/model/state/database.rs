@@ -1,6 +1,7 @@
 //! Predicts the state of one database, with its Tenant and its requests.
 
 use crate::databases::model::steps::{Access, Action, Annotation, Damage, Outage, Policy, Remedy, Rotation};
+use crate::databases::model::ways::Transfer;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Stage {
@@ -102,6 +103,15 @@ impl Database {
         }
     }
 
+    /// Whether the role may read another database, which a next team would inherit.
+    pub fn reaches_other_data(&self) -> bool {
+        self.has_grant || self.access == Some(Access::Granted)
+    }
+
+    pub const fn lose_other_data(&mut self) {
+        (self.has_grant, self.access) = (false, None);
+    }
+
     fn set_rotation(&mut self, rotation: Rotation) {
         (self.rotation, self.has_deadline) = (rotation, false);
         self.had_max_overlap |= rotation.has_max_overlap();
@@ -191,6 +201,7 @@ impl Database {
                 self.set_rotation(rotation);
                 self.enter(Stage::Bound);
             }
+            Action::Transfer(transfer) => self.transfer(transfer),
             Action::Recreate => self.stage = Stage::Awaited,
             Action::HandBack => self.enter(Stage::Bound),
             Action::DeleteDatabase(policy) => {
@@ -208,9 +219,24 @@ impl Database {
         }
     }
 
+    fn transfer(&mut self, transfer: Transfer) {
+        self.lose_other_data();
+        if transfer.way.is_take_over() {
+            self.is_abandoned = false;
+            self.forget_own_requests();
+        }
+        self.apply(Action::Reopen, None);
+        self.apply(Action::Bind(transfer.rotation), None);
+    }
+
     /// The advice after a failover leaves values on the Database that the model does not know.
     pub(super) fn fail_over(&mut self) {
         self.uses_twin = false;
+        self.forget_own_requests();
+    }
+
+    /// The stored credential may still know the values as answered, so they stay `recent`.
+    fn forget_own_requests(&mut self) {
         for annotation in [Annotation::DatabaseRotate, Annotation::DatabaseRevoke] {
             self.annotations[annotation as usize].current = None;
         }

@@ -31,6 +31,10 @@ impl SinceBackup {
                 self.is_replaced = true;
             }
             Action::Bind(_) => self.has_successor |= !self.is_replaced,
+            Action::Transfer(transfer) => {
+                self.has_successor |= !self.is_replaced && !transfer.has_same_name;
+                self.has_new_password = true;
+            }
             Action::Request(..) | Action::Reopen => self.has_new_password = true,
             _ => {}
         }
