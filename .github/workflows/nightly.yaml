@@ -19,7 +19,8 @@ jobs:
         part: [slow, lag, seeds, kubernetes, node, benchmarks]
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
-        with: {persist-credentials: false}
+        # The test of a rollback builds the last release from the history.
+        with: {persist-credentials: false, fetch-depth: 0}
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with: {go-version: "1.27", cache: false}
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal

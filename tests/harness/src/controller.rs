@@ -52,11 +52,22 @@ impl Controller {
 
     /// Starts a controller with this kubeconfig.
     pub fn start_with(cluster: &'static Cluster, kubeconfig: &Path, name: &str, arguments: &[&str]) -> Self {
+        Self::start_program(&binary("covenant-controller"), cluster, kubeconfig, name, arguments)
+    }
+
+    /// Like [`Self::start_with`], for any build of the controller.
+    pub fn start_program(
+        program: &Path,
+        cluster: &'static Cluster,
+        kubeconfig: &Path,
+        name: &str,
+        arguments: &[&str],
+    ) -> Self {
         let name = format!("controller-{name}");
         let port = free_port();
         let log = cluster.processes().log_file(&name);
         crate::report::add_file(&log);
-        let mut command = Command::new(binary("covenant-controller"));
+        let mut command = Command::new(program);
         command.arg("--kubeconfig").arg(kubeconfig).env("HOSTNAME", &name);
         command.args([&format!("--metrics-listen=127.0.0.1:{port}"), "--log-level=trace"]).args(arguments);
         let pid = cluster.processes().start(&name, command).expect("the controller starts");
