@@ -1,6 +1,7 @@
 //! Upgrade tests. Each loads an etcd dump from an earlier Covenant version, and checks that the current manifests and
 //! controller work with those objects. A *row* is one key and value of such a dump.
 
+mod last_tenant;
 mod messages;
 mod nightly;
 mod restarts;
@@ -22,19 +23,26 @@ use serde_json::{Value, json};
 
 use store::Row;
 
+/// The `data` of Secrets, keyed by `namespace/name`.
+type Secrets = BTreeMap<String, Value>;
+
 /// A control plane whose etcd was loaded with the objects that an earlier Covenant version stored.
 struct StoredRelease {
     own: ClusterGuard,
     rows: Vec<Row>,
+    /// The Secrets before any controller has run.
+    stored_secrets: Secrets,
 }
 
 impl StoredRelease {
     fn start(rows: &str) -> Self {
-        let release = Self { own: ClusterGuard::take().disposable(), rows: store::read(rows) };
+        let own = ClusterGuard::take().disposable();
+        let mut release = Self { own, rows: store::read(rows), stored_secrets: Secrets::new() };
         store::replace(release.cluster(), &release.rows);
         for part in ["crds", "namespace", "rbac", "policies", "restarts"] {
             release.cluster().kubectl(&["apply", "-k", &shipped(part)]).success();
         }
+        release.stored_secrets = release.secrets();
         release
     }
 
@@ -67,8 +75,7 @@ impl StoredRelease {
         found.collect()
     }
 
-    /// Returns the `data` of every Secret in the cluster, keyed by `namespace/name`.
-    fn secrets(&self) -> BTreeMap<String, Value> {
+    fn secrets(&self) -> Secrets {
         let entry = |secret: &Value| {
             let [namespace, name] =
                 ["namespace", "name"].map(|key| secret["metadata"][key].as_str().unwrap());
@@ -103,6 +110,22 @@ impl StoredRelease {
         let confirmed =
             json!({"metadata": {"annotations": {names::CONFIRMED_SERVER_ANNOTATION: identifier.trim()}}});
         self.edit(&["postgresqlinstance", "main"], &confirmed);
+    }
+
+    /// Asserts that the controller has not tried to change a workload, and that no contract has seen a change.
+    #[track_caller]
+    fn assert_nothing_was_restarted(&self) {
+        for event in audit(self.cluster()) {
+            let is_ours = event.user.username.ends_with(":covenant-controller");
+            let is_workload = event.request_uri.starts_with("/apis/apps/");
+            assert!(!(is_ours && is_workload && event.is_write_attempt()), "{}", event.request_uri);
+        }
+        // A restart waits for a delay, so it might not have begun yet.
+        for (stored, now) in self.objects() {
+            if let Some(fingerprint) = stored.pointer("/status/content/fingerprint") {
+                assert_eq!(now["status"]["content"]["fingerprint"], *fingerprint, "{now:#}");
+            }
+        }
     }
 
     /// Whether `server` accepts the login in the Tenant's Secret.
@@ -220,6 +243,7 @@ fn state_stored_by_3bbf7ba_keeps_passwords_and_data() {
     let objects = eventually("every object has the phase and the reason that it had", || {
         Some(release.objects()).filter(|objects| objects.iter().all(is_done))
     });
+    release.until_tenants_are_recorded();
     assert_eq!(controller.stop(), Some(0));
 
     let secrets_now = release.secrets();

@@ -12,15 +12,14 @@ use base64::engine::general_purpose::STANDARD;
 use covenant::api::names::ROTATED_AT_ANNOTATION;
 use covenant::controlplane::postgresql::PostgreSql;
 use harness::audit::audit;
-use harness::controller::Controller;
 use harness::installation::shipped;
-use harness::lab::{DATABASE, TENANT, ready, ready_reason};
+use harness::lab::{DATABASE, TENANT, ready, uid};
 use harness::world::team::rotation;
 use harness::world::{majors, server};
 use harness::{Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
 
-use super::{StoredRelease, store};
+use super::{Secrets, StoredRelease, store};
 
 pub(super) const TENANTS: [&str; 5] = ["plain", "once", "twice", "revoked", "midway"];
 
@@ -43,19 +42,52 @@ impl StoredRelease {
     }
 }
 
-/// Runs the controller until it has verified every Bound Database on the test server. Asserts that no password changed, and
-/// that every Tenant keeps its Database.
+/// The passwords that a team may have, on the server and in the cluster.
+pub(super) struct Passwords {
+    verifiers: String,
+    secrets: Secrets,
+}
+
+impl Passwords {
+    /// Leaves out a re-opened Database without a Tenant, if its former team's password was revoked. Nobody has the new one.
+    pub(super) fn of(release: &StoredRelease, main: &PostgreSql) -> Self {
+        let (mut secrets, mut unused) = (release.secrets(), Vec::new());
+        for database in release.cluster().list("pgdb", "") {
+            if database["spec"]["tenantRef"].is_null() && database["status"]["formerPassword"] == "Revoked" {
+                secrets.remove(&format!("covenant-credentials/{}", uid(&database)));
+                unused.push(database["spec"]["loginRole"].as_str().unwrap().to_owned());
+            }
+        }
+        let query = format!(
+            "SELECT rolname, rolcanlogin, rolpassword FROM pg_authid \
+             WHERE rolpassword IS NOT NULL AND rolname <> ALL ('{{{}}}') ORDER BY 1",
+            unused.join(",")
+        );
+        Self { verifiers: main.psql("postgres", &query).success(), secrets }
+    }
+
+    #[track_caller]
+    pub(super) fn assert_kept(&self, release: &StoredRelease, main: &PostgreSql) {
+        let now = Self::of(release, main);
+        assert_eq!(now.verifiers, self.verifiers);
+        for (name, data) in &self.secrets {
+            assert_eq!(now.secrets[name]["password"], data["password"], "{name}");
+        }
+    }
+}
+
+/// Runs the controller until it has verified every Bound Database on the test server. Asserts that no team's password changed,
+/// that every Tenant keeps its Database, and that nothing is restarted.
 fn assert_loads_unchanged(release: &StoredRelease, main: &PostgreSql) {
-    let verifiers = "SELECT rolname, rolpassword FROM pg_authid WHERE rolpassword IS NOT NULL ORDER BY 1";
-    let (secrets, passwords) = (release.secrets(), main.psql("postgres", verifiers).success());
-    let controller =
-        Controller::start_as(release.cluster(), "covenant-controller", "opened", &["--leader-elect=false"]);
-    let delivered = secrets.values().filter(|data| data["port"].is_string()).count();
+    let passwords = Passwords::of(release, main);
+    let controller = release.start_controller("opened");
+    let delivered = passwords.secrets.values().filter(|data| data["port"].is_string()).count();
     assert!(delivered >= TENANTS.len());
     let port = json!(STANDARD.encode(main.port.to_string()));
     wait_until("every delivered Secret has the new port", || {
         release.secrets().values().filter(|data| data["port"] == port).count() == delivered
     });
+    release.until_tenants_are_recorded();
     let is_done = |(stored, now): &(Value, Value)| {
         let is_bound = stored["kind"] == DATABASE && stored["status"]["phase"] == "Bound";
         let is_verified = !is_bound || now["status"]["identity"] != stored["status"]["identity"];
@@ -75,6 +107,7 @@ fn assert_loads_unchanged(release: &StoredRelease, main: &PostgreSql) {
     assert_eq!(controller.stop(), Some(0));
 
     for (stored, now) in &objects {
+        assert_eq!(now["spec"]["tenantRef"], stored["spec"]["tenantRef"], "{now:#}");
         for field in
             ["phase", "tenantRef", "databaseRef", "instanceUID", "release", "login", "pendingRequests"]
         {
@@ -82,7 +115,9 @@ fn assert_loads_unchanged(release: &StoredRelease, main: &PostgreSql) {
         }
     }
     let credentials = release.cluster().list("secrets", "covenant-credentials");
-    for (_, now) in objects.iter().filter(|(_, now)| now["status"]["passwordTime"].is_string()) {
+    let is_dated =
+        |now: &Value| now["status"]["passwordTime"].is_string() && now["spec"]["tenantRef"].is_object();
+    for (_, now) in objects.iter().filter(|(_, now)| is_dated(now)) {
         let credential =
             credentials.iter().find(|it| it["metadata"]["name"] == now["metadata"]["uid"]).unwrap();
         assert_eq!(
@@ -91,11 +126,8 @@ fn assert_loads_unchanged(release: &StoredRelease, main: &PostgreSql) {
         );
     }
     // No password may change. A change would mean that the controller acted again on an old `rotate` or `revoke` annotation.
-    assert_eq!(main.psql("postgres", verifiers).success(), passwords);
-    let secrets_now = release.secrets();
-    for (name, data) in &secrets {
-        assert_eq!(secrets_now[name]["password"], data["password"], "{name}");
-    }
+    passwords.assert_kept(release, main);
+    release.assert_nothing_was_restarted();
     for tenant in TENANTS {
         assert!(reads(main, &release.delivered(tenant), tenant), "{tenant}");
     }
@@ -116,10 +148,13 @@ pub(super) fn upgraded(rows: &str, dump: &str) -> (StoredRelease, PostgreSql) {
     (release, main)
 }
 
-/// Asserts that every Tenant was Ready in each version that the controller has written.
+/// Asserts that every stored Tenant has had its stored Ready in each version that the controller has written.
 pub(super) fn assert_no_ready_has_changed(release: &StoredRelease) {
+    let objects = release.objects();
     let written = audit(release.cluster()).into_iter().filter_map(|event| event.response_object);
     for tenant in written.filter(|object| object["kind"] == TENANT) {
-        assert_eq!(ready_reason(&tenant), "Ready", "{tenant:#}");
+        if let Some((stored, _)) = objects.iter().find(|(stored, _)| uid(stored) == uid(&tenant)) {
+            assert_eq!(ready(&tenant), ready(stored), "{tenant:#}");
+        }
     }
 }

@@ -1,3 +1,4 @@
 //! Long tests of stored data.
 
+mod rollback;
 mod rotations;

@@ -106,6 +106,16 @@ fn state_stored_by_ad47f05_stays_ready_and_keeps_its_records() {
     assert!(found.contains("shop/heir"), "{found}");
 }
 
+/// This release's state is that of 96799d1, and the Database `halfway`, whose drop is unfinished. The Tenant `rival` names it.
+#[test]
+#[ignore = "slow"]
+fn state_stored_by_960c27c1_keeps_its_unfinished_drop_from_a_rival() {
+    let (release, main) = upgraded(include_str!("../960c27c1.jsonl"), include_str!("../960c27c1.sql"));
+    assert_no_ready_has_changed(&release);
+    assert_grants_are_kept(&release, &main);
+    release.assert_never_bound(&["halfway"]);
+}
+
 /// The Tenant's `status.grants`. A grant that waits for consent has no message here, because its advice has changed.
 fn grants(tenant: &Value) -> Vec<Value> {
     let mut grants = tenant["status"]["grants"].as_array().cloned().unwrap_or_default();
