@@ -8,6 +8,7 @@ mod proxy;
 mod replies;
 mod revocation;
 mod rotation;
+mod upgrade;
 
 use std::sync::Arc;
 
