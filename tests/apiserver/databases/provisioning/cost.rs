@@ -109,3 +109,151 @@ fn the_lookup_of_a_database_scans_neither_roles_nor_memberships() {
         }
     }
 }
+
+mod nightly {
+    use std::collections::BTreeMap;
+    use std::path::Path;
+
+    use harness::controller::Controller;
+    use harness::lab::{DATABASE, Lab, TENANT, uid};
+    use harness::world::restores::claim;
+    use harness::{binary, released};
+
+    use super::*;
+
+    /// Periodic checks add requests to some rounds, so each figure is the median of these.
+    const ROUNDS: usize = 5;
+
+    #[derive(Clone, Copy, Debug)]
+    struct Cost {
+        /// All but those of a status.
+        writes: usize,
+        logins: usize,
+        /// These two depend on how the reconciles interleave, so they are only shown.
+        statuses: usize,
+        reads: usize,
+    }
+
+    impl Cost {
+        fn so_far(world: &World) -> Self {
+            let proxy = &world.lab.proxy;
+            world.lab.until_silent();
+
+            let writes = proxy.requests();
+            let statuses = writes.iter().filter(|write| write.resource().last() == Some(&"status")).count();
+            let is_login =
+                |line: &&str| line.contains("authorized") && line.contains("application_name=covenant");
+            let logins = world.server.log().lines().filter(is_login).count();
+            Self { writes: writes.len() - statuses, logins, statuses, reads: proxy.reads() }
+        }
+
+        const fn since(self, before: Self) -> Self {
+            Self {
+                writes: self.writes - before.writes,
+                logins: self.logins - before.logins,
+                statuses: self.statuses - before.statuses,
+                reads: self.reads - before.reads,
+            }
+        }
+
+        fn median(rounds: &[Self]) -> Self {
+            let of = |figure: fn(&Self) -> usize| {
+                let mut figures: Vec<usize> = rounds.iter().map(figure).collect();
+                figures.sort_unstable();
+                figures[figures.len() / 2]
+            };
+            Self {
+                writes: of(|cost| cost.writes),
+                logins: of(|cost| cost.logins),
+                statuses: of(|cost| cost.statuses),
+                reads: of(|cost| cost.reads),
+            }
+        }
+    }
+
+    /// What each kind of Tenant costs with this controller, from the first edit until its Secret is delivered.
+    #[expect(clippy::print_stdout, reason = "it shows the figures")]
+    fn costs(program: &Path, name: &str) -> BTreeMap<&'static str, Cost> {
+        let world = &World::new(name);
+        let lab = &world.lab;
+        lab.proxy.exempt_from_lag();
+        world.kill();
+        let flags = ["--leader-elect=false", "--certificates=external"];
+        let _controller =
+            Controller::start_program(program, lab.cluster(), &lab.proxy.kubeconfig, name, &flags);
+        world.tenant("first", &new_database());
+
+        let mut rounds = BTreeMap::<_, Vec<Cost>>::new();
+        let mut measure = |kind, work: &dyn Fn()| {
+            let (before, written) = (Cost::so_far(world), lab.proxy.requests().len());
+            work();
+            let cost = Cost::so_far(world).since(before);
+
+            let writes: Vec<String> = lab.proxy.requests()[written..].iter().map(describe).collect();
+            println!("{name}, {kind}: {cost:?}: {}", writes.join(", "));
+            rounds.entry(kind).or_default().push(cost);
+        };
+        let bind = |tenant: &str, database: &str| {
+            lab.until_reason(DATABASE, database, "Available");
+            world.tenant(tenant, &claim(database));
+        };
+        for round in 0..ROUNDS {
+            let [new, fresh, old, next] =
+                ["new", "fresh", "old", "next"].map(|name| format!("{name}{round}"));
+            measure("provision", &|| drop(world.tenant(&new, &new_database())));
+
+            measure("databaseRef", &|| {
+                lab.database(&fresh);
+                bind(&fresh, &fresh);
+            });
+
+            let import = prepare_import(world, &old);
+            measure("import", &|| {
+                lab.create(DATABASE, &old, &import);
+                bind(&old, &old);
+            });
+
+            let former = uid(&lab.get(TENANT, &new));
+            let database = world.release(&new);
+            measure("re-opened", &|| {
+                lab.reopen(&database, &former).unwrap();
+                bind(&next, &database);
+            });
+        }
+        rounds.into_iter().map(|(kind, rounds)| (kind, Cost::median(&rounds))).collect()
+    }
+
+    fn describe(write: &Request) -> String {
+        let resource = write.resource();
+        let part = write.body["reason"].as_str().or(resource.get(2).copied()).unwrap_or_default();
+        format!("{} {} {part}", write.method, resource[0]).trim_end().to_owned()
+    }
+
+    /// Creates a database with its role and credential, and returns the spec that imports it.
+    fn prepare_import(world: &World, name: &str) -> serde_json::Value {
+        world.sql("postgres", &format!("CREATE ROLE {name} LOGIN PASSWORD 'long ago'"));
+        world.sql("postgres", &format!("CREATE DATABASE {name} OWNER {name}"));
+        world.store_credential(name, &json!({"username": name, "password": "long ago"}));
+
+        let mut spec = Lab::database_spec(name);
+        spec["source"] = json!("Import");
+        spec["credentialRef"] = json!({"mount": "kubernetes", "path": name});
+        spec
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    #[expect(clippy::print_stdout, reason = "it shows the figures")]
+    fn a_new_tenant_costs_no_more_than_on_0_2_0_and_any_other_one_more_write() {
+        let released = costs(released::controller(), "released");
+
+        let current = costs(&binary("covenant-controller"), "current");
+
+        println!("0.2.0: {released:?}\nnow: {current:?}");
+        for (kind, cost) in current {
+            let (limit, record) = (released[kind], usize::from(kind != "provision"));
+            assert!(cost.writes <= limit.writes + record, "{kind}: {cost:?}, and {limit:?} on 0.2.0");
+            assert!(cost.logins <= limit.logins, "{kind}: {cost:?}, and {limit:?} on 0.2.0");
+        }
+    }
+}
