@@ -113,6 +113,7 @@ fn the_lookup_of_a_database_scans_neither_roles_nor_memberships() {
 mod nightly {
     use std::collections::BTreeMap;
     use std::path::Path;
+    use std::time::Duration;
 
     use harness::controller::Controller;
     use harness::lab::{DATABASE, Lab, TENANT, uid};
@@ -121,7 +122,7 @@ mod nightly {
 
     use super::*;
 
-    /// Periodic checks add requests to some rounds, so each figure is the median of these.
+    /// Periodic checks and races add to some rounds, so each figure is the least of these.
     const ROUNDS: usize = 5;
 
     #[derive(Clone, Copy, Debug)]
@@ -137,7 +138,7 @@ mod nightly {
     impl Cost {
         fn so_far(world: &World) -> Self {
             let proxy = &world.lab.proxy;
-            world.lab.until_silent();
+            world.lab.until_silent_for(Duration::from_secs(1));
 
             let writes = proxy.requests();
             let statuses = writes.iter().filter(|write| write.resource().last() == Some(&"status")).count();
@@ -156,12 +157,8 @@ mod nightly {
             }
         }
 
-        fn median(rounds: &[Self]) -> Self {
-            let of = |figure: fn(&Self) -> usize| {
-                let mut figures: Vec<usize> = rounds.iter().map(figure).collect();
-                figures.sort_unstable();
-                figures[figures.len() / 2]
-            };
+        fn least(rounds: &[Self]) -> Self {
+            let of = |figure: fn(&Self) -> usize| rounds.iter().map(figure).min().unwrap();
             Self {
                 writes: of(|cost| cost.writes),
                 logins: of(|cost| cost.logins),
@@ -220,7 +217,7 @@ mod nightly {
                 bind(&next, &database);
             });
         }
-        rounds.into_iter().map(|(kind, rounds)| (kind, Cost::median(&rounds))).collect()
+        rounds.into_iter().map(|(kind, rounds)| (kind, Cost::least(&rounds))).collect()
     }
 
     fn describe(write: &Request) -> String {
