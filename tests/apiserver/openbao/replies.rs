@@ -69,7 +69,12 @@ fn stale_writes_conflict_and_foreign_entries_are_protected() {
     assert_eq!(bench.create(&store), Err(StoreError::Conflict));
     let whole = Credential {
         next: Some(Password::new("second".into())),
-        revoked: Some(RevokedLogin { username: "_shop".into(), password: Password::new("leaked".into()) }),
+        revoked: [("_shop", "leaked"), ("shop", "earlier"), ("shop", "earliest")]
+            .map(|(role, password)| RevokedLogin {
+                username: role.into(),
+                password: Password::new(password.into()),
+            })
+            .into(),
         rotation: Rotation {
             database: Requests { rotate: Some("1".into()), revoke: None },
             is_reset: true,

@@ -16,19 +16,20 @@ pub(super) const TYPE: &str = "kubernetes.io/basic-auth";
 const USERNAME: &str = "username";
 const PASSWORD: &str = "password";
 const NEXT_PASSWORD: &str = "next-password";
-const REVOKED_USERNAME: &str = "revoked-username";
-const REVOKED_PASSWORD: &str = "revoked-password";
 
 /// The Secret's keys and values. `None` removes a key.
-pub(super) fn data(credential: &Credential) -> [(&'static str, Option<&[u8]>); 5] {
-    let revoked = credential.revoked.as_ref();
-    [
+pub(super) fn data(credential: &Credential) -> Vec<(&'static str, Option<&[u8]>)> {
+    let mut data = vec![
         (USERNAME, Some(credential.username.as_bytes())),
         (PASSWORD, Some(credential.password.expose().as_bytes())),
         (NEXT_PASSWORD, credential.next.as_ref().map(|next| next.expose().as_bytes())),
-        (REVOKED_USERNAME, revoked.map(|login| login.username.as_bytes())),
-        (REVOKED_PASSWORD, revoked.map(|login| login.password.expose().as_bytes())),
-    ]
+    ];
+    for (index, [username, password]) in RevokedLogin::KEYS.into_iter().enumerate() {
+        let login = credential.revoked.get(index);
+        data.push((username, login.map(|login| login.username.as_bytes())));
+        data.push((password, login.map(|login| login.password.expose().as_bytes())));
+    }
+    data
 }
 
 /// The annotations that store a credential's rotation state and server identity. Unset values are null, which removes them
@@ -97,7 +98,7 @@ pub(super) fn read(secret: &StoredSecret) -> Result<Credential, String> {
         username: needed(USERNAME)?,
         password: Password::new(needed(PASSWORD)?),
         next: text(NEXT_PASSWORD)?.map(Password::new),
-        revoked: RevokedLogin::of_record(text(REVOKED_USERNAME)?, text(REVOKED_PASSWORD)?),
+        revoked: RevokedLogin::of_record(text)?,
         rotation: Rotation::of_record(request, state.as_deref())
             .ok_or_else(|| format!("has a malformed annotation {}", names::ROTATION_STATE_ANNOTATION))?,
         evidence,
@@ -123,7 +124,12 @@ mod tests {
             username: "shop".into(),
             password: Password::new("one".into()),
             next: Some(Password::new("two".into())),
-            revoked: RevokedLogin::of_record(Some("_shop".into()), Some("leaked".into())),
+            revoked: ["leaked", "earlier", "earliest"]
+                .map(|password| RevokedLogin {
+                    username: "_shop".into(),
+                    password: Password::new(password.into()),
+                })
+                .into(),
             rotation: Rotation::of_record(Some("2026-12".into()), Some(STATE)).unwrap(),
             evidence: Some(ServerIdentity {
                 system_identifier: "7".into(),
@@ -152,8 +158,13 @@ mod tests {
     fn a_credential_reads_back_as_it_was_written() {
         let whole = credential();
         assert_eq!(read(&stored(&whole, |_| ())), Ok(whole.clone()));
-        let plain =
-            Credential { next: None, revoked: None, rotation: Rotation::default(), evidence: None, ..whole };
+        let plain = Credential {
+            next: None,
+            revoked: Vec::new(),
+            rotation: Rotation::default(),
+            evidence: None,
+            ..whole
+        };
         assert_eq!(read(&stored(&plain, |_| ())), Ok(plain));
     }
 

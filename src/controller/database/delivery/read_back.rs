@@ -55,7 +55,7 @@ pub(crate) fn read_back(secret: &StoredSecret) -> Option<(Credential, Endpoint)>
         username: text("username")?,
         password: Password::new(text("password")?),
         next: None,
-        revoked: None,
+        revoked: Vec::new(),
         rotation: Rotation::default(),
         evidence: None,
         changed_at: Timestamp::UNIX_EPOCH,

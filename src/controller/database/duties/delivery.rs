@@ -12,7 +12,7 @@ use sha2::{Digest as _, Sha256};
 use crate::controller::database::server::Endpoint;
 
 /// Identifies a user name and password, so that the password itself need not stay in memory.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct LoginDigest([u8; 32]);
 
 impl LoginDigest {

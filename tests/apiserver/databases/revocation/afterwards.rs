@@ -1,11 +1,13 @@
 //! After the request, the Tenant is deleted or replaced, or a failover undoes the revocation.
 
+use std::time::Duration;
+
 use harness::lab::{DATABASE, TENANT, uid};
-use harness::wait_until;
 use harness::world::fixtures::until_event;
 use harness::world::standby::Standby;
 use harness::world::team::rotating_database;
 use harness::world::{World, new_database};
+use harness::{eventually, wait_until};
 use serde_json::json;
 
 #[test]
@@ -88,11 +90,53 @@ fn a_revocation_that_a_failover_undoes_is_repeated() {
 
 #[test]
 #[ignore = "slow"]
+fn a_failover_to_a_copy_from_before_two_revocations_brings_no_password_back() {
+    let world = World::builder("lost-revocations").inspected_often().start();
+    let first = world.tenant("shop", &new_database());
+    let standby = Standby::of(&world.server);
+    world.revoke("shop", "1");
+    let lost = world.revoke("shop", "2");
+
+    standby.promote(&world.server);
+
+    wait_until("the Secret has a new password", || world.secret("shop") != lost);
+    world.until_usable("shop");
+    assert!(!world.password_works(&first));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failover_to_a_copy_from_before_a_team_left_does_not_let_it_back_in() {
+    let world = World::builder("lost-leaving").inspected_often().start();
+    let database = world.provision_database("shop");
+    let (former, former_uid) = (world.secret("shop"), uid(&world.lab.get(TENANT, "shop")));
+    let standby = Standby::of(&world.server);
+    world.release("shop");
+    // No Tenant gets the new passwords, so they must not displace the team's. The time of a release has whole seconds.
+    std::thread::sleep(Duration::from_secs(1));
+    for value in ["1", "2", "3"] {
+        world.annotate(DATABASE, &database, "revoke", value);
+        world.until_answered(DATABASE, &database, "revocation", value);
+    }
+    eventually("the webhook has seen the deletion", || world.lab.reopen(&database, &former_uid).ok());
+    world.lab.until_reason(DATABASE, &database, "Available");
+
+    standby.promote(&world.server);
+
+    until_event(&world, &database, "Revoked the old password again");
+    assert!(!world.password_works(&former));
+    assert!(world.logs_in(&world.tenant("next", &json!({"databaseRef": {"name": database}}))));
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_change_by_hand_after_a_revocation_stays_and_the_revoked_password_is_tried_once() {
     let world = World::builder("changed-after-revocation").inspected_often().start();
     world.tenant("shop", &rotating_database());
-    let leaked = world.switch_login("shop", "1");
+    world.switch_login("shop", "1");
     world.revoke("shop", "1");
+    let leaked = world.switch_login("shop", "2");
+    world.revoke("shop", "2");
     let current = world.until_usable("shop");
     world.lab.until_idle();
     let refusals =
@@ -104,7 +148,7 @@ fn a_change_by_hand_after_a_revocation_stays_and_the_revoked_password_is_tried_o
 
     world.until_message(TENANT, "shop", "an earlier password may work");
     wait_until("the check is repeated", || refusals("shop") >= before.0 + 3);
-    assert_eq!(refusals("_shop"), before.1 + 1);
+    assert_eq!(refusals("_shop"), before.1 + 2);
     assert!(world.server.psql_as("shop", "by-hand", "shop", "SELECT 1").is_success());
 
     // The revoked password is back, but an administrator has locked everybody out.

@@ -126,7 +126,7 @@ pub fn credential(password: &str) -> Credential {
         username: "orders".into(),
         password: Password::new(password.into()),
         next: None,
-        revoked: None,
+        revoked: Vec::new(),
         rotation: Rotation::default(),
         evidence: None,
         changed_at: "2026-12-24T18:00:00Z".parse().unwrap(),

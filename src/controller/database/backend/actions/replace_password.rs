@@ -12,6 +12,8 @@ use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::{LoginChange, PgError, PgErrorKind};
 use crate::controller::database::rotation::{Method, Rotation};
 use crate::controller::database::server::twin_name;
+use crate::format::rfc3339;
+use crate::objects::Database;
 use crate::process::clock;
 
 impl Worker<'_> {
@@ -54,7 +56,7 @@ impl Worker<'_> {
         let mut revoked = before.revoked.clone();
         if matches!(before.rotation.method, Method::Reset { ends_sessions: true, .. }) {
             rotation.missed_logins = self.missed_logins_of(owner);
-            revoked = login_to_revoke(&before).or(revoked);
+            revoked = revoked_logins(self.database, &before);
         }
 
         let mut changes = vec![LoginChange::SetPassword { role: owner, password: password.expose() }];
@@ -117,10 +119,23 @@ impl Worker<'_> {
     }
 }
 
-/// The login that a revocation of `credential` ends. `None` if the server did not have it: a repeated revocation ends the same
-/// login as the first one, and a lost credential has only its new password.
-fn login_to_revoke(credential: &Credential) -> Option<RevokedLogin> {
-    let Credential { username, password, next, rotation, .. } = credential;
-    let was_in_use = !rotation.is_repeated && next.as_ref() != Some(password);
-    was_in_use.then(|| RevokedLogin { username: username.clone(), password: password.clone() })
+/// The revoked logins to keep after a revocation of `credential`: those that a Tenant has had, newest first, and then others.
+fn revoked_logins(database: &Database, credential: &Credential) -> Vec<RevokedLogin> {
+    let Credential { username, password, next, rotation, changed_at, .. } = credential;
+    let mut logins = credential.revoked.clone();
+    // The server did not have this login: it has lost an earlier revocation, or the credential was lost and is new.
+    if rotation.is_repeated || next.as_ref() == Some(password) {
+        return logins;
+    }
+
+    // No Tenant has had a password that was set after the last one was deleted.
+    let status = &database.status;
+    let release = if database.tenant_ref.is_some() { &status.release } else { &status.last_release };
+    let released_at = release.as_ref().and_then(|release| rfc3339::parse(release.released_at.as_deref()?));
+    let is_undelivered = released_at.is_some_and(|time| time.as_second() < changed_at.as_second());
+
+    let position = if is_undelivered { logins.len() } else { 0 };
+    logins.insert(position, RevokedLogin { username: username.clone(), password: password.clone() });
+    logins.truncate(RevokedLogin::KEYS.len());
+    logins
 }

@@ -23,11 +23,8 @@ pub(super) fn data(owner: &Owner<'_>, credential: &Credential) -> BTreeMap<&'sta
     ]);
 
     data.extend(credential.next.as_ref().map(|next| ("next-password", next.expose().to_owned())));
-    if let Some(RevokedLogin { username, password }) = &credential.revoked {
-        data.extend([
-            ("revoked-username", username.clone()),
-            ("revoked-password", password.expose().to_owned()),
-        ]);
+    for ([username, password], login) in RevokedLogin::KEYS.into_iter().zip(&credential.revoked) {
+        data.extend([(username, login.username.clone()), (password, login.password.expose().to_owned())]);
     }
     let (request, state) = credential.rotation.to_record();
     data.extend(request.map(|request| ("rotation-request", request)));
@@ -58,7 +55,7 @@ pub(super) fn login(secret: &Value) -> Result<Credential, String> {
         username: text("username")?,
         password: Password::new(text("password")?),
         next: None,
-        revoked: None,
+        revoked: Vec::new(),
         rotation: Rotation::default(),
         evidence: None,
         changed_at: optional(secret, "rotated-at")
@@ -87,10 +84,7 @@ pub(super) fn read(secret: &Value) -> Result<Credential, String> {
     let state: Option<String> = optional(secret, "rotation-state")?;
     Ok(Credential {
         next: optional(secret, "next-password")?.map(Password::new),
-        revoked: RevokedLogin::of_record(
-            optional(secret, "revoked-username")?,
-            optional(secret, "revoked-password")?,
-        ),
+        revoked: RevokedLogin::of_record(|key| optional(secret, key))?,
         rotation: Rotation::of_record(optional(secret, "rotation-request")?, state.as_deref())
             .ok_or("has a malformed key rotation-state")?,
         evidence,

@@ -13,7 +13,7 @@ fn login(username: &str, server: &str, database_oid: i64, role_oid: i64) -> Cred
         username: username.into(),
         password: Password::new("kept".into()),
         next: None,
-        revoked: None,
+        revoked: Vec::new(),
         rotation: Rotation::default(),
         evidence: Some(ServerIdentity { system_identifier: server.into(), database_oid, role_oid }),
         changed_at: jiff::Timestamp::UNIX_EPOCH,

@@ -27,7 +27,7 @@ fn credential(password: &str) -> Credential {
         username: "shop@eu".into(),
         password: Password::new(password.into()),
         next: None,
-        revoked: None,
+        revoked: Vec::new(),
         rotation: crate::controller::database::rotation::Rotation::default(),
         evidence: None,
         changed_at: "2026-12-24T18:00:00Z".parse().unwrap(),

@@ -43,7 +43,7 @@ fn login(username: &str, password: &str) -> Credential {
         username: username.into(),
         password: Password::new(password.into()),
         next: None,
-        revoked: None,
+        revoked: Vec::new(),
         rotation: Rotation::default(),
         evidence: Some(ServerIdentity { system_identifier: "7".into(), database_oid: 22, role_oid: 11 }),
         changed_at: jiff::Timestamp::UNIX_EPOCH,
