@@ -141,13 +141,11 @@ fn refuse_other_database(flags: &Flags, login: &Login, tunnel: Option<SocketAddr
     let target = Target { database: &login.database, addresses };
 
     let own_url = env::var_os("DATABASE_URL").map(|url| url.to_string_lossy().into_owned());
-    let Some(position) = target.find_other(&flags.program, own_url.as_deref()) else { return Ok(()) };
+    let Some(argument) = target.find_other(&flags.program, own_url.as_deref()) else { return Ok(()) };
     Err(Failure::new(
         format!(
-            "word {} after -- names another database than {} on {}, so the program was not started",
-            position + 1,
-            login.database,
-            login.address
+            "{argument} names another database than {} on {}, so the program was not started",
+            login.database, login.address
         ),
         "if you mean a second database, such as a shadow database or a pooler, pass it in a variable, as in OTHER=URL \
          covenant connect pgt/NAME -- sh -c 'PROGRAM \"$OTHER\"'. Otherwise use single quotes, so that your shell does not \

@@ -4,9 +4,10 @@
 use std::ffi::OsString;
 
 use super::address::{Address, parse_port};
-use super::connection_string::{Settings, settings, settings_in};
+use super::connection_string::{Settings, settings, urls_in};
 
-const DEFAULT_PORT: u16 = 5432;
+/// The programs of libpq whose names do not begin with `pg`.
+const CLIENTS: [&str; 6] = ["psql", "clusterdb", "createdb", "dropdb", "reindexdb", "vacuumdb"];
 
 /// The Tenant's database, and the addresses that lead to its server.
 pub(super) struct Target<'a> {
@@ -15,27 +16,39 @@ pub(super) struct Target<'a> {
 }
 
 impl Target<'_> {
-    /// The position of the first of `words` that means another database. `own_url` is the caller's DATABASE_URL, which counts
-    /// anywhere in a word. Other URLs and connection strings count only as a whole word or as a flag's value, because scripts
-    /// and SQL are not parsed.
-    pub(super) fn find_other(&self, words: &[OsString], own_url: Option<&str>) -> Option<usize> {
-        let is_tenants =
-            |url| self.is_meant_by(url) == Some(true) || settings(url).is_some_and(|it| self.fits(&it));
-        let own_url = own_url.filter(|url| names_something(url) && !is_tenants(url));
+    /// Describes the first of `words` that means another database. `own_url` is the caller's DATABASE_URL, which counts in any
+    /// format.
+    pub(super) fn find_other(&self, words: &[OsString], own_url: Option<&str>) -> Option<String> {
+        let own = own_url
+            .filter(|url| names_something(url))
+            .map(|url| (url, urls_in(url).next().or(settings(url))));
+        let own = own.filter(|(_, found)| !found.as_ref().is_some_and(|found| self.fits(found)));
         let words: Vec<_> = words.iter().map(|word| word.to_string_lossy()).collect();
-        let program = words.first()?;
+        let mut programs = words.iter().filter_map(|word| word.rsplit('/').next());
+        let client = programs.position(|name| name.starts_with("pg") || CLIENTS.contains(&name));
+
         let before = std::iter::once("").chain(words.iter().map(AsRef::as_ref));
-        words.iter().zip(before).position(|(word, before)| {
-            own_url.is_some_and(|url| word.contains(url))
-                || values(word).any(|value| self.is_meant_by(value) == Some(false))
-                || settings_in(word, before, program).is_some_and(|settings| !self.fits(&settings))
+        words.iter().zip(before).enumerate().find_map(|(index, (word, before))| {
+            let (key, value) = key_and_value(word, before);
+            // A single setting looks like a variable of `psql`, or of a task runner such as `rake`.
+            let takes_single = matches!(key, "-d" | "--dbname" | "--dsn" | "-dsn")
+                || (client.is_some_and(|at| at < index) && !matches!(key, "-v" | "--set" | "--variable"));
+            let listed =
+                settings(value).filter(|_| takes_single || value.trim().contains(char::is_whitespace));
+
+            let other = urls_in(word).chain(listed).find(|found| !self.fits(found));
+            let callers = own.clone().filter(|(url, _)| word.contains(url));
+            let other = other.or(callers.map(|(_, found)| found.unwrap_or_default()))?;
+            Some(describe(index, key, word, &other))
         })
     }
 
-    /// Whether a connection string leads to this database. libpq takes a missing part from the variables.
+    /// Whether a connection string leads to this database. A missing part comes from the Tenant's variables, and so does one
+    /// such as `$PGHOST`, which the caller's shell has left alone.
     fn fits(&self, settings: &Settings<'_>) -> bool {
-        let allows =
-            |name, is_right: &dyn Fn(&str) -> bool| settings.get(name).is_none_or(|value| is_right(value));
+        let allows = |name, is_right: &dyn Fn(&str) -> bool| {
+            settings.get(name).is_none_or(|value| value.starts_with('$') || is_right(value))
+        };
         let is_server = |address: &Address| {
             allows("host", &|host| host.eq_ignore_ascii_case(&address.host))
                 && allows("port", &|port| parse_port(port) == Some(address.port))
@@ -44,40 +57,6 @@ impl Target<'_> {
             && allows("dbname", &|database| database == self.database)
             && allows("hostaddr", &|host| self.addresses.iter().any(|address| address.host == host))
             && self.addresses.iter().any(is_server)
-    }
-
-    /// Whether `url` leads to this database. `None` if it is no URL of PostgreSQL.
-    fn is_meant_by(&self, url: &str) -> Option<bool> {
-        let (is_jdbc, rest) = after_scheme(url)?;
-        let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
-        let (authority, mut database) = match rest.strip_prefix("//") {
-            Some(rest) => rest.split_once('/').unwrap_or((rest, "")),
-            None => ("", rest),
-        };
-        let (mut host, mut port) = split_port(authority.rsplit('@').next().unwrap_or_default());
-
-        for (name, value) in query.split('&').filter_map(|parameter| parameter.split_once('=')) {
-            match name {
-                "host" | "PGHOST" => host = value,
-                "port" | "PGPORT" => port = value,
-                "dbname" | "database" | "PGDBNAME" => database = value,
-                "hostaddr" if self.addresses.iter().any(|address| address.host == value) => {}
-                "hostaddr" | "service" => return Some(false),
-                _ => {}
-            }
-        }
-
-        // libpq takes a missing part from the variables, which are the Tenant's. JDBC does not read them.
-        let is_database = database == self.database || (database.is_empty() && !is_jdbc);
-        let is_server = |address: &Address| {
-            let has_port =
-                if port.is_empty() { Some(DEFAULT_PORT) } else { parse_port(port) } == Some(address.port);
-            match host {
-                "" => !is_jdbc && (port.is_empty() || has_port),
-                host => host.eq_ignore_ascii_case(&address.host) && has_port,
-            }
-        };
-        Some(is_database && self.addresses.iter().any(is_server))
     }
 }
 
@@ -88,30 +67,41 @@ fn names_something(value: &str) -> bool {
     parts.any(|(_, rest)| rest.contains(char::is_alphanumeric))
 }
 
-/// The word itself, and the value that it has as `-FLAG=VALUE` or `-dVALUE`.
-fn values(word: &str) -> impl Iterator<Item = &str> {
-    let flag = word.strip_prefix('-');
-    let assigned = flag.and_then(|flag| flag.split_once('=')).filter(|(name, _)| !name.contains(' '));
-    [Some(word), assigned.map(|(_, value)| value), flag.and_then(|flag| flag.get(1..))].into_iter().flatten()
+/// Splits `-FLAG=VALUE`, `NAME=VALUE` or `-dVALUE`. Any other word is a value, whose flag may be the word `before` it.
+fn key_and_value<'a>(word: &'a str, before: &'a str) -> (&'a str, &'a str) {
+    match word.split_once('=') {
+        // Like `-dhost=other`, the flag `-dsn=host=other` begins with `-d`.
+        Some((key, _))
+            if key != "-dsn" && key.starts_with("-d") && settings(word.split_at(2).1).is_some() =>
+        {
+            word.split_at(2)
+        }
+        Some((key, value)) if is_plain(key) && !key.starts_with(char::is_lowercase) => (key, value),
+        // A longer word may hold a password, as `-pSECRET` does.
+        _ if before.starts_with("--") || (before.starts_with('-') && before.len() == 2) => (before, word),
+        _ => ("", word),
+    }
 }
 
-/// Whether `url` is for JDBC, and what follows its scheme. The scheme may name a driver, as in `postgresql+psycopg2`.
-fn after_scheme(url: &str) -> Option<(bool, &str)> {
-    if let Some(rest) = url.strip_prefix("jdbc:postgresql:") {
-        return Some((true, rest));
-    }
-    let (scheme, rest) = url.split_once(':')?;
-    let product = scheme.split('+').next().unwrap_or_default();
-    let is_postgresql = ["postgres", "postgresql"].iter().any(|name| product.eq_ignore_ascii_case(name));
-    (is_postgresql && rest.starts_with("//")).then_some((false, rest))
+/// Names an argument by its position, its flag or key, and where it leads. Never quotes the word, which may hold a password.
+fn describe(index: usize, key: &str, word: &str, settings: &Settings<'_>) -> String {
+    // After an unescaped `/` or `?` in a URL's password, the rest of that password passes for a database or a parameter.
+    let is_ambiguous = word
+        .split("://")
+        .skip(1)
+        .filter_map(|url| url.split_once(['/', '?']))
+        .any(|(_, rest)| rest.contains('@'));
+    let parts = ["host", "dbname", "service"].into_iter().filter_map(|name| {
+        let value = settings.get(name).filter(|value| is_plain(value) && !is_ambiguous)?;
+        Some(format!("{name} {value}"))
+    });
+    let details: Vec<_> = is_plain(key).then(|| key.to_owned()).into_iter().chain(parts).collect();
+    let details = if details.is_empty() { String::new() } else { format!(" ({})", details.join(", ")) };
+    format!("word {} after --{details}", index + 1)
 }
 
-/// Splits `HOST:PORT`, either of which may be empty. A list of servers gives a host or a port that matches nothing.
-fn split_port(server: &str) -> (&str, &str) {
-    match server.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
-        Some((host, rest)) => (host, rest.strip_prefix(':').unwrap_or(rest)),
-        None => server.split_once(':').unwrap_or((server, "")),
-    }
+fn is_plain(name: &str) -> bool {
+    !name.is_empty() && name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_.".contains(letter))
 }
 
 #[cfg(test)]
@@ -143,6 +133,11 @@ mod tests {
             "-url=jdbc:postgresql://:/?sslmode=",
             "jdbc:postgresql:shop",
             "jdbc:postgresql://db/",
+            "URL=POSTGRES://other/shop",
+            "SELECT dblink('postgres://other/shop', 'TABLE a')",
+            "pg_dump postgres://db/shop | psql \"postgres://other/shop\"",
+            "psql postgres://other/$PGDATABASE",
+            "flyway -url=jdbc:postgresql://:/",
         ] {
             assert!(is_refused(word, None), "{word}");
         }
@@ -161,9 +156,11 @@ mod tests {
             "--dbname=postgresql://[::1]:15432/shop",
             "-url=jdbc:postgresql://db:5432/shop",
             "https://other/shop",
-            "SELECT dblink('postgres://other/shop', 'TABLE a')",
-            "--command=SELECT 'postgres://other/shop'",
-            "pg_dump postgres://other/shop | psql",
+            "SELECT dblink('postgres://db/shop', 'TABLE a')",
+            "pg_dump \"postgres://db/shop\"|psql postgres://db/shop; true",
+            "postgres://me:a;b@db/shop",
+            "flyway -url=jdbc:postgresql://$PGHOST:$PGPORT/$PGDATABASE?sslmode=$PGSSLMODE",
+            "psql postgres://\"$PGUSER\"@\"${PGHOST}\"/shop",
         ] {
             assert!(!is_refused(word, None), "{word}");
         }
@@ -175,11 +172,14 @@ mod tests {
         let target = Target { database: "shop", addresses };
         for (words, expected) in [
             (&["host=other dbname=shop"][..], true),
-            (&["dbname=other"], true),
+            (&["psql", "dbname=other"], true),
             (&["host= dbname="], true),
             (&["host=db port=5432"], true),
-            (&["hostaddr=127.0.0.2"], true),
-            (&["service=other"], true),
+            (&["env", "A=b", "/bin/pg_dump", "hostaddr=127.0.0.2"], true),
+            (&["tool", "-d", "service=other"], true),
+            (&["tool", "--dsn", "service=other"], true),
+            (&["env", "DSN=host=other dbname=shop"], true),
+            (&["rake", "db:seed", "service=checkout"], false),
             (&["dbname=shop dbname=other"], true),
             (&[r" password = 'a \' b'  host = other "], true),
             (&["--dbname=host=other"], true),
@@ -189,8 +189,8 @@ mod tests {
             (&["-v", "host=other user=me"], true),
             (&["host=DB dbname='shop' sslmode=require"], false),
             (&["password='host=other' dbname=shop"], false),
-            (&["-v", "dbname=other"], false),
-            (&["--set=host=other"], false),
+            (&["psql", "-v", "dbname=other"], false),
+            (&["psql", "--set=host=other"], false),
             (&["make", "migrate", "service=api"], false),
             (&["make", "migrate", "host=other dbname=shop"], true),
             (&["--host=0.0.0.0"], false),
@@ -200,6 +200,23 @@ mod tests {
         ] {
             let words: Vec<OsString> = words.iter().map(Into::into).collect();
             assert_eq!(target.find_other(&words, None).is_some(), expected, "{words:?}");
+        }
+    }
+
+    #[test]
+    fn an_argument_is_described_without_its_password() {
+        let target = Target { database: "shop", addresses: vec![Address::parse("db:5432").unwrap()] };
+        for (before, word, details) in [
+            ("tool", "--url=postgres://me:secret@other/mine", " (--url, host other, dbname mine)"),
+            ("-c", "psql postgres://me:secret@other", " (-c, host other)"),
+            ("-psecret", "postgres:///mine", " (dbname mine)"),
+            ("--password=secret", "postgres:///mine", " (dbname mine)"),
+            ("tool", "postgres://me:a/secret?b@other/mine", ""),
+            ("tool", "postgres://me:a@secret/b@other/mine", ""),
+            ("psql", "host= password=secret", ""),
+        ] {
+            let found = target.find_other(&[before.into(), word.into()], None);
+            assert_eq!(found, Some(format!("word 2 after --{details}")), "{word}");
         }
     }
 

@@ -80,6 +80,11 @@ pub fn a_url_of_another_database_starts_no_program(team: &Team<'_>) {
         format!(r#"export DATABASE_URL={OWN_URL}; CONNECT echo "$DATABASE_URL""#),
         format!(r#"export DATABASE_URL={OWN_URL}; CONNECT sh -c "echo $DATABASE_URL""#),
         format!(r#"DATABASE_URL={OWN_URL}; CONNECT echo --url="$DATABASE_URL""#),
+        format!(r#"DATABASE_URL={OWN_URL}; CONNECT sh -c "echo $DATABASE_URL""#),
+        format!(r#"DATABASE_URL={OWN_URL}; CONNECT env URL="$DATABASE_URL" echo started"#),
+        format!(r#"CONNECT echo "SELECT dblink('{OWN_URL}', 'TABLE items')""#),
+        "CONNECT echo -d dbname=mine".to_owned(),
+        "CONNECT psql dbname=mine".to_owned(),
         r#"export DATABASE_URL='dbname=mine password=hunter2'; CONNECT echo "$DATABASE_URL""#.to_owned(),
         r#"PGHOST=db.invalid; CONNECT echo "-url=jdbc:postgresql://$PGHOST/orders""#.to_owned(),
         r#"PGHOST=db.invalid; CONNECT echo "host=$PGHOST dbname=orders password=hunter2""#.to_owned(),
@@ -106,11 +111,7 @@ pub fn the_tenants_url_and_a_second_database_in_a_variable_pass(team: &Team<'_>)
     let port = team.world.server.port;
 
     for url in ["", "x", "postgres", "postgres://", tenants_url, secret["uri"].as_str().unwrap()] {
-        let quiet = with_own_url(
-            team,
-            url,
-            r#"-- true postgres x "SELECT 'postgres://db.invalid/x'" "$DATABASE_URL""#,
-        );
+        let quiet = with_own_url(team, url, r#"-- true postgres x "psql '$DATABASE_URL'" "$DATABASE_URL""#);
 
         assert_eq!((quiet.code, quiet.err.as_str()), (0, ""));
     }
@@ -122,14 +123,23 @@ pub fn the_tenants_url_and_a_second_database_in_a_variable_pass(team: &Team<'_>)
     team.output(&format!(
         "covenant connect pgt/orders --address 127.0.0.1:{port} -- true postgres://127.0.0.1:{port}/orders"
     ));
+    team.output("covenant connect pgt/orders -- true db:seed service=checkout");
+    team.output(
+        r#"covenant connect pgt/orders -- sh -c 'true "jdbc:postgresql://$PGHOST:$PGPORT/$PGDATABASE"'"#,
+    );
     let copy = r#"SOURCE="$DATABASE_URL" covenant connect pgt/orders -- sh -c 'echo "$SOURCE"'"#;
     assert_eq!(team.output(&format!("export DATABASE_URL={OWN_URL}; {copy}")), OWN_URL);
 }
 
 pub fn no_error_shows_a_password(team: &Team<'_>) {
     for (arguments, part) in [
-        ("pgt/orders -- 'psql URL'", r#""psql postgres://…" was not found"#),
-        ("pgt/orders -- SOURCE=URL true", "env SOURCE=VALUE"),
+        ("pgt/orders -- 'psql URL'", "word 1 after -- (host db.invalid, dbname mine) names"),
+        ("pgt/orders -- env SOURCE=URL true", "word 2 after -- (SOURCE, host db.invalid, dbname mine) names"),
+        ("pgt/orders -- true --url URL", "word 3 after -- (--url, host db.invalid, dbname mine) names"),
+        ("pgt/orders -- true 'postgres://me:a/hunter2?b@db.invalid'", "word 2 after -- names"),
+        ("pgt/orders -- true -d 'host= password=hunter2'", "word 3 after -- (-d) names"),
+        ("pgt/orders -- 'curl https://me:hunter2@db.invalid'", r#""curl https://…" was not found"#),
+        ("pgt/orders -- TOKEN=hunter2 true", "env TOKEN=VALUE"),
         ("pgt/orders psql URL", "put any program after --"),
         ("pgt/orders PGPASSWORD='a hunter2' psql", "put any program after --"),
         ("pgt/orders --password=hunter2", "'--password'"),
