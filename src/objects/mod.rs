@@ -89,6 +89,8 @@ pub struct Metadata {
     pub resource_version: String,
     /// `metadata.generation`. The API server also increments it when deletion begins.
     pub generation: i64,
+    /// `metadata.creationTimestamp`, whose texts sort by time.
+    pub(crate) created_at: String,
     /// Whether the object has a deletionTimestamp.
     pub(crate) is_deleting: bool,
     /// All finalizers, including those of other controllers, in their stored order.

@@ -33,6 +33,7 @@ impl Metadata {
             uid: raw::uid(object).to_owned(),
             resource_version: raw::resource_version(object).to_owned(),
             generation: raw::generation(object).unwrap_or_default(),
+            created_at: raw::string(object.get("metadata"), "creationTimestamp"),
             is_deleting: raw::is_deleting(object),
             finalizers: finalizers.map(|finalizer| finalizer.value.to_owned()).collect(),
         }
