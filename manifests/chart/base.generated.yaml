@@ -625,7 +625,7 @@ crds/postgresqldatabases.yaml: |
                 duplicateOf:
                   description: >-
                     The Database that already manages what this one imports, through another
-                    Instance of the same server. Covenant refuses the import until that Database is gone,
+                    Instance of the same server. Covenant reports a conflict until that Database is gone,
                     or is shown to be on another server.
                   maxLength: 253
                   type: string

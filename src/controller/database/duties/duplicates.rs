@@ -21,15 +21,24 @@ impl Database {
         self.database == other.database || (self.login_role == other.login_role && is_one_provisioned)
     }
 
-    /// Whether this is an import that nobody can be using yet. Refusing any other would take a database from its team.
+    /// Whether this is an import that Covenant has never accepted.
     pub(crate) fn is_new_import(&self) -> bool {
         self.is_import() && self.status.identity.is_none() && self.tenant_ref.is_none()
+    }
+
+    /// Whether this Database is the duplicate, and `other` the original, if they are on one server. Of two accepted ones, the
+    /// original is the provisioned one, else the only one with a Tenant, else the older one.
+    pub(crate) fn yields_to(&self, other: &Self) -> bool {
+        let [own_rank, other_rank] = [self, other]
+            .map(|it| (it.is_import(), it.tenant_ref.is_none(), &it.metadata.created_at, &it.metadata.name));
+        let is_later = other.status.identity.is_some() && own_rank > other_rank;
+        self.is_namesake_of(other) && (self.is_new_import() || is_later)
     }
 
     /// Whether the status says that this import was refused as a duplicate. The refusal remains until the servers are shown
     /// to differ. Otherwise, an outage or an edit would offer the database to a second team.
     pub(crate) fn is_refused_duplicate(&self) -> bool {
-        self.is_new_import() && self.status.duplicate_of.is_some()
+        self.tenant_ref.is_none() && self.status.duplicate_of.is_some()
     }
 }
 
@@ -118,8 +127,7 @@ impl Namesake {
             return false;
         }
         match purpose {
-            // Only an import that nobody uses yet may be refused.
-            Purpose::Import => own.is_new_import(),
+            Purpose::Import => own.yields_to(&self.database),
             // They share the database, which must stay unless this Database is waiting to drop it too. Even a refused
             // import keeps it, because a team may import the database and delete the old Tenant in one commit.
             Purpose::Drop if self.database.database == own.database => !self.is_unwanted,
@@ -128,9 +136,9 @@ impl Namesake {
         }
     }
 
-    /// Whether an earlier comparison has refused `own` as a duplicate of this Database.
-    fn is_recorded_duplicate_of(&self, own: &Database) -> bool {
-        own.is_new_import() && own.status.duplicate_of.as_ref() == Some(&self.database.metadata.name)
+    /// Whether an earlier comparison has found `own` to be a duplicate of this Database.
+    pub(crate) fn is_recorded_duplicate_of(&self, own: &Database) -> bool {
+        own.status.duplicate_of.as_ref() == Some(&self.database.metadata.name)
     }
 
     /// Whether this Database is on the server `own`, judging by equal server start times.

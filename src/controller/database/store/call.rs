@@ -32,7 +32,7 @@ pub(crate) struct DatabaseCall {
     pub(crate) scope: Scope,
     /// The grants from and to the Database.
     pub(crate) grant_facts: GrantFacts,
-    /// For a new import, the Databases that it may duplicate.
+    /// For an import, the Databases that it may duplicate.
     pub(crate) namesakes: Vec<Namesake>,
     /// See [`Schedule`](super::schedule::Schedule).
     pub(crate) epoch: u64,
@@ -68,10 +68,10 @@ impl Store {
         })
     }
 
-    /// For a new import, lists the other Databases that may refer to the same PostgreSQL database, judging by their names.
+    /// For an import, lists the other Databases that may refer to the same PostgreSQL database, judging by their names.
     /// A stale cache cannot cause data loss here, because a drop repeats the search on the API server.
     fn namesakes_of_import(&self, own: &Database) -> Vec<Namesake> {
-        if !own.is_new_import() {
+        if !own.is_import() {
             return Vec::new();
         }
         let namesake = |database: &Database| Namesake {
@@ -82,7 +82,7 @@ impl Store {
             // The other Database's server has not been contacted yet.
             server: None,
         };
-        self.graph.databases().filter(|other| own.is_namesake_of(other)).map(namesake).collect()
+        self.graph.databases().filter(|other| own.yields_to(other)).map(namesake).collect()
     }
 
     /// Whether the last check has verified the database's credentials, so that they may be delivered to `tenant`.

@@ -1,5 +1,6 @@
 //! Two Databases that mean one database, through two Instances of one server: `main` and `alias`.
 
+mod hidden;
 mod interrupted;
 mod limited;
 mod outages;
@@ -55,12 +56,18 @@ fn without_instance(world: &World, instance: &str, work: impl FnOnce()) {
     world.lab.until_reason(INSTANCE, instance, "Ready");
 }
 
-/// Makes an Available duplicate on `alias`. That is possible while the controller has never seen the server of `main`.
+/// Has a duplicate on `alias` accepted. That is possible while the controller has never seen the server of `main`.
 fn duplicate(world: &World, name: &str, login: &Value) {
+    duplicate_and(world, name, login, || ());
+}
+
+/// Like [`duplicate`], and runs `work` before `main` is back.
+fn duplicate_and(world: &World, name: &str, login: &Value, work: impl FnOnce()) {
     without_instance(world, "main", || {
         world.restart_controllers();
         import(world, name, "alias", login);
         world.lab.until_reason(DATABASE, name, "Available");
+        work();
     });
 }
 
@@ -159,9 +166,9 @@ fn existing_duplicates_keep_serving_and_only_the_last_one_drops() {
     let world = &world_with_alias("duplicate-existing");
     let lab = &world.lab;
     let (database, login) = create_original(world, "shop", "Delete");
-    duplicate(world, "second", &login);
+    duplicate_and(world, "second", &login, || drop(world.tenant("other", &claim("second"))));
     world.restart_controllers();
-    assert_has_row(world, &world.tenant("other", &claim("second")));
+    assert_has_row(world, &world.until_usable("other"));
 
     // Without the webhook, a Database in use can be deleted. It then awaits its drop, but its Tenant still needs the data.
     lab.delete(DATABASE, &database);

@@ -7,7 +7,7 @@ use harness::world::wired::hold_last;
 use harness::world::{World, instance_spec};
 use serde_json::json;
 
-use super::{create_original, duplicate, import, until_spared};
+use super::{create_original, duplicate, duplicate_and, import, until_spared};
 
 /// A reading needs a new login, and then asks when the server started.
 const READING: [&str; 2] = ["user\0administrator\0", "AS is_writable"];
@@ -49,8 +49,7 @@ fn a_search_for_duplicates_looks_at_the_server_and_the_namesakes_again() {
     lab.until_reason(DATABASE, "third", "Available");
 
     // A namesake leaves while its server is read.
-    duplicate(&world, "fourth", &login);
-    lab.set_reclaim_policy("fourth", "Retain");
+    duplicate_and(&world, "fourth", &login, || lab.set_reclaim_policy("fourth", "Retain"));
     let held = hold_last(&alias, &READING, || lab.delete(DATABASE, "third"));
     // Delete it first. Otherwise the controller can add its finalizer again, and the namesake is still there for the drop.
     lab.delete(DATABASE, "fourth");

@@ -1,12 +1,13 @@
 //! Keeps the facts about access up to date in a Database's status, whichever planner writes the rest.
 
 use super::{Planner, exposure};
-use crate::api::conditions::DatabaseCondition;
+use crate::api::conditions::{DatabaseCondition, DatabaseReason};
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::stored_phrases;
 use crate::controller::database::binding::access::{AccessConditions, Comparison};
 use crate::controller::database::binding::context::Context;
+use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Operation, Status, Step, StepName};
 use crate::objects::Database;
 
@@ -21,6 +22,15 @@ pub(super) fn record_earlier_refusal(database: &Database, context: &Context) -> 
     let duplicate_of = Some(stored_phrases::duplicate_in(database.message()?)?.to_owned());
     let status = PostgreSQLDatabaseStatus { duplicate_of, ..database.status.clone() };
     Some(database.write_status(StepName::ReportStatus, status))
+}
+
+/// The Ready condition of a bound import that has turned out to be a duplicate. Its Tenant keeps its Secret.
+pub(super) fn duplicate_in_use(planner: &Planner<'_>) -> Option<Ready<DatabaseReason>> {
+    let message = "The PostgreSQLDatabase in status.duplicateOf has the same database or role through another Instance of \
+        this server, so two teams may share data. The Tenant keeps its access. Ask a resource administrator to delete the \
+        PostgreSQLDatabase that is not needed, after setting its reclaimPolicy to Retain and deleting its Tenant.";
+    matches!(planner.context.comparison(), Comparison::DuplicateOf(_))
+        .then(|| Ready::no(DatabaseReason::Conflict, message))
 }
 
 /// Adds the facts to `step` if it writes the status. They get a write of their own only if nothing else is to be done, so they

@@ -140,16 +140,34 @@ fn only_evidence_ends_the_conflict_of_an_import() {
 }
 
 #[test]
-fn only_an_import_that_nobody_can_be_using_is_refused() {
+fn of_two_accepted_databases_exactly_one_is_the_duplicate() {
+    let accepted = |instance: &str, source: &str, is_bound: bool, created_at: &str| {
+        let mut accepted = Database { instance: instance.into(), source: source.into(), ..database() };
+        accepted.tenant_ref = accepted.tenant_ref.filter(|_| is_bound);
+        accepted.metadata.created_at = created_at.into();
+        accepted
+    };
+    for (original, duplicate) in [
+        (accepted("main", PROVISION, false, "2"), accepted("alias", IMPORT, true, "1")),
+        (accepted("main", IMPORT, true, "2"), accepted("alias", IMPORT, false, "1")),
+        (accepted("main", IMPORT, true, "1"), accepted("alias", IMPORT, true, "2")),
+    ] {
+        assert!(duplicate.yields_to(&original));
+        assert!(!original.yields_to(&duplicate));
+
+        let mut unverified = original;
+        unverified.status.identity = None;
+        assert!(!duplicate.yields_to(&unverified));
+    }
+}
+
+#[test]
+fn an_import_may_share_its_role_only_with_another_import() {
     let of_import =
         |own: &Database, other| verdict(own, Purpose::Import, &own_server("", ["1", "1"]), &[other]);
     let mut new = Database { source: IMPORT.to_owned(), tenant_ref: None, ..database() };
-    let verified = new.clone();
     new.status.identity = None;
-    let restored = Database { tenant_ref: database().tenant_ref, ..new.clone() };
-    for (own, expected) in [(&new, "found"), (&verified, "absent"), (&restored, "absent")] {
-        assert_eq!(of_import(own, on_own_server(IMPORT, "shop", "shop")), expected);
-    }
+    assert_eq!(of_import(&new, on_own_server(IMPORT, "shop", "shop")), "found");
     assert_eq!(of_import(&new, on_own_server(PROVISION, "other", "shop")), "found");
     assert_eq!(of_import(&new, on_own_server(IMPORT, "other", "shop")), "absent");
 }
