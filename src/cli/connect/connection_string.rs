@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 pub(super) type Settings<'a> = BTreeMap<&'a str, String>;
 
 /// The settings of each URL of PostgreSQL in `word`, which may be a script or SQL.
-pub(super) fn urls_in(word: &str) -> impl Iterator<Item = Settings<'static>> {
+pub(super) fn urls_in(word: &str) -> impl Iterator<Item = Settings<'_>> {
     let is_script = word.contains(char::is_whitespace);
     let is_end = move |letter: char| is_script && (letter.is_whitespace() || "'`;|<>)".contains(letter));
     let starts: Vec<_> =

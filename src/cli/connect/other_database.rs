@@ -6,8 +6,8 @@ use std::ffi::OsString;
 use super::address::{Address, parse_port};
 use super::connection_string::{Settings, settings, urls_in};
 
-/// The programs of libpq whose names do not begin with `pg`.
-const CLIENTS: [&str; 6] = ["psql", "clusterdb", "createdb", "dropdb", "reindexdb", "vacuumdb"];
+/// The programs of libpq whose names do not begin with `pg_`.
+const CLIENTS: [&str; 6] = ["psql", "pgbench", "pgcli", "clusterdb", "reindexdb", "vacuumdb"];
 
 /// The Tenant's database, and the addresses that lead to its server.
 pub(super) struct Target<'a> {
@@ -19,13 +19,13 @@ impl Target<'_> {
     /// Describes the first of `words` that means another database. `own_url` is the caller's DATABASE_URL, which counts in any
     /// format.
     pub(super) fn find_other(&self, words: &[OsString], own_url: Option<&str>) -> Option<String> {
-        let own = own_url
-            .filter(|url| names_something(url))
-            .map(|url| (url, urls_in(url).next().or(settings(url))));
-        let own = own.filter(|(_, found)| !found.as_ref().is_some_and(|found| self.fits(found)));
+        let own_url = own_url.filter(|url| names_something(url));
+        let own = own_url.and_then(|url| urls_in(url).next().or_else(|| settings(url)));
+        let own_url = own_url.filter(|_| !own.as_ref().is_some_and(|own| self.fits(own)));
+
         let words: Vec<_> = words.iter().map(|word| word.to_string_lossy()).collect();
         let mut programs = words.iter().filter_map(|word| word.rsplit('/').next());
-        let client = programs.position(|name| name.starts_with("pg") || CLIENTS.contains(&name));
+        let client = programs.position(|name| name.starts_with("pg_") || CLIENTS.contains(&name));
 
         let before = std::iter::once("").chain(words.iter().map(AsRef::as_ref));
         words.iter().zip(before).enumerate().find_map(|(index, (word, before))| {
@@ -36,9 +36,9 @@ impl Target<'_> {
             let listed =
                 settings(value).filter(|_| takes_single || value.trim().contains(char::is_whitespace));
 
+            let has_own_url = own_url.is_some_and(|url| word.contains(url));
             let other = urls_in(word).chain(listed).find(|found| !self.fits(found));
-            let callers = own.clone().filter(|(url, _)| word.contains(url));
-            let other = other.or(callers.map(|(_, found)| found.unwrap_or_default()))?;
+            let other = other.or_else(|| has_own_url.then(|| own.clone().unwrap_or_default()))?;
             Some(describe(index, key, word, &other))
         })
     }
@@ -70,13 +70,12 @@ fn names_something(value: &str) -> bool {
 /// Splits `-FLAG=VALUE`, `NAME=VALUE` or `-dVALUE`. Any other word is a value, whose flag may be the word `before` it.
 fn key_and_value<'a>(word: &'a str, before: &'a str) -> (&'a str, &'a str) {
     match word.split_once('=') {
-        // Like `-dhost=other`, the flag `-dsn=host=other` begins with `-d`.
-        Some((key, _))
-            if key != "-dsn" && key.starts_with("-d") && settings(word.split_at(2).1).is_some() =>
+        Some((_, value))
+            if settings(value).is_none() && word.strip_prefix("-d").and_then(settings).is_some() =>
         {
             word.split_at(2)
         }
-        Some((key, value)) if is_plain(key) && !key.starts_with(char::is_lowercase) => (key, value),
+        Some((key, value)) if is_plain(key) && settings(word).is_none() => (key, value),
         // A longer word may hold a password, as `-pSECRET` does.
         _ if before.starts_with("--") || (before.starts_with('-') && before.len() == 2) => (before, word),
         _ => ("", word),
@@ -85,14 +84,10 @@ fn key_and_value<'a>(word: &'a str, before: &'a str) -> (&'a str, &'a str) {
 
 /// Names an argument by its position, its flag or key, and where it leads. Never quotes the word, which may hold a password.
 fn describe(index: usize, key: &str, word: &str, settings: &Settings<'_>) -> String {
-    // After an unescaped `/` or `?` in a URL's password, the rest of that password passes for a database or a parameter.
-    let is_ambiguous = word
-        .split("://")
-        .skip(1)
-        .filter_map(|url| url.split_once(['/', '?']))
-        .any(|(_, rest)| rest.contains('@'));
+    // A URL whose password is not escaped is misread, so show nothing from before the last `@`.
+    let tail = word.rsplit('@').next().unwrap_or_default();
     let parts = ["host", "dbname", "service"].into_iter().filter_map(|name| {
-        let value = settings.get(name).filter(|value| is_plain(value) && !is_ambiguous)?;
+        let value = settings.get(name).filter(|value| is_plain(value) && tail.contains(*value))?;
         Some(format!("{name} {value}"))
     });
     let details: Vec<_> = is_plain(key).then(|| key.to_owned()).into_iter().chain(parts).collect();
@@ -179,7 +174,8 @@ mod tests {
             (&["tool", "-d", "service=other"], true),
             (&["tool", "--dsn", "service=other"], true),
             (&["env", "DSN=host=other dbname=shop"], true),
-            (&["rake", "db:seed", "service=checkout"], false),
+            (&["rake", "pg:seed", "service=checkout"], false),
+            (&["-database=host=other dbname=shop"], true),
             (&["dbname=shop dbname=other"], true),
             (&[r" password = 'a \' b'  host = other "], true),
             (&["--dbname=host=other"], true),
@@ -213,6 +209,8 @@ mod tests {
             ("--password=secret", "postgres:///mine", " (dbname mine)"),
             ("tool", "postgres://me:a/secret?b@other/mine", ""),
             ("tool", "postgres://me:a@secret/b@other/mine", ""),
+            ("-c", "psql 'postgres://me:a@secret;b@other/mine'", " (-c)"),
+            ("tool", "-database=postgres://other", " (-database, host other)"),
             ("psql", "host= password=secret", ""),
         ] {
             let found = target.find_other(&[before.into(), word.into()], None);
