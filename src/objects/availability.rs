@@ -41,6 +41,8 @@ pub(crate) enum FormerAccess {
     OtherRoles,
     /// These roles cannot connect any more, but still have sessions.
     Sessions(Vec<String>),
+    /// The next team could act as these roles, which have rights beyond the database. No Tenant may show the text.
+    Reach(String),
     /// The catalog could not be read.
     Unknown,
 }

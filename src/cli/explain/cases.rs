@@ -70,7 +70,7 @@ const NO_CONSENT: &[Case] = &[
     ("The guest is in another namespace.", "set tenantRef.namespace in the grant"),
     (
         "You want to withhold a table. The guest will get its access through one of the two roles that the message names.",
-        "wait until the message says that they are prepared. Then revoke their privileges on the table, before the guest \
+        "wait until the message says that they are prepared. Then withhold the table from them, before the guest \
          sets spec.delivery.database; see docs/databases/share.md#withhold-a-table",
     ),
 ];
@@ -124,7 +124,7 @@ mod tests {
             ("NotAvailable", "is not verified, is not free, or its Instance is not Ready"),
             ("NotAvailable", "bound automatically"),
             ("NoConsent", "set tenantRef.namespace"),
-            ("NoConsent", "revoke their privileges on the table, before the guest sets"),
+            ("NoConsent", "withhold the table from them, before the guest sets"),
             ("former-uid", "The new Database reports Conflict"),
             (crate::api::names::FORMER_UID_ANNOTATION, "The new Database reports Conflict"),
         ] {

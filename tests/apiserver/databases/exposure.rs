@@ -52,7 +52,7 @@ fn only_the_database_says_how_an_imported_login_reaches_its_neighbours() {
         }
         assert_no_note(&after("ALTER ROLE old NOCREATEROLE; CREATE ROLE staff NOINHERIT ROLE old"));
         let neighbour = "CREATE ROLE shop ROLE staff;\nCREATE DATABASE shop OWNER shop;";
-        assert_says(&after(neighbour), "as \"shop\" (owns another database).");
+        assert_says(&after(neighbour), "as \"shop\" (rights in database \"shop\").");
         let admin = format!("REVOKE staff FROM old; GRANT {} TO old", world.server.administrator);
         assert_says(&after(&admin), "as the admin role.");
         assert_says(&after("REVOKE EXECUTE ON FUNCTION aclexplode FROM PUBLIC"), UNKNOWN);

@@ -23,7 +23,10 @@ impl Database {
 
     /// Whether this is an import that Covenant has never accepted.
     pub(crate) fn is_new_import(&self) -> bool {
-        self.is_import() && self.status.identity.is_none() && self.tenant_ref.is_none()
+        self.is_import()
+            && self.status.identity.is_none()
+            && self.tenant_ref.is_none()
+            && self.last_tenant.is_none()
     }
 
     /// Whether this Database is the duplicate, and `other` the original, if they are on one server. Of two accepted ones, the

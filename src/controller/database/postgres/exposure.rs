@@ -5,7 +5,9 @@ use tokio_postgres::types::{ToSql, Type};
 use super::inspect::Lossy;
 use super::session::{SHORT, Session};
 use super::{PgError, statements};
-use crate::controller::database::server::{RelatedRole, RelatedRoles, marker};
+use crate::controller::database::server::{RelatedRole, RelatedRoles};
+
+type Parameters<'a> = [(&'a (dyn ToSql + Sync), Type); 3];
 
 impl Session {
     /// Lists the roles that have a session in `database`. Leaves out its `logins`, superusers, and the members of the admin
@@ -17,7 +19,7 @@ impl Session {
         connect_role: Option<&str>,
     ) -> Result<Vec<String>, PgError> {
         let client = self.client.lock().await;
-        let parameters: [(&(dyn ToSql + Sync), Type); 3] =
+        let parameters: Parameters<'_> =
             [(&database, Type::TEXT), (&logins, Type::TEXT_ARRAY), (&connect_role, Type::TEXT)];
 
         let work = async {
@@ -29,35 +31,41 @@ impl Session {
     }
 
     /// Lists the roles that have CONNECT on `database` or are members of one of its `logins`, as `admitted`. For an
-    /// imported database, also lists its owner and the roles that the owner is a member of, as `reached`.
-    ///
-    /// The session must be logged in as the admin role.
+    /// imported database, also lists its owner and that role's groups, as `reached`. The session must be the admin role's.
     pub(crate) async fn related_roles(
         &self,
         database: &str,
         logins: &[&str],
         is_import: bool,
     ) -> Result<RelatedRoles, PgError> {
-        let client = self.client.lock().await;
-        let prefix = marker("");
-        let parameters: [(&(dyn ToSql + Sync), Type); 4] = [
-            (&database, Type::TEXT),
-            (&logins, Type::TEXT_ARRAY),
-            (&is_import, Type::BOOL),
-            (&prefix, Type::TEXT),
-        ];
+        let parameters: Parameters<'_> =
+            [(&database, Type::TEXT), (&logins, Type::TEXT_ARRAY), (&is_import, Type::BOOL)];
+        self.read_roles(statements::EXPOSURE, parameters).await
+    }
 
+    /// Lists the `logins` of `database` and their groups, with their rights elsewhere, apart from a grant on `shared`.
+    pub(crate) async fn reached_roles(
+        &self,
+        database: &str,
+        logins: &[&str],
+        shared: Option<&str>,
+    ) -> Result<Vec<RelatedRole>, PgError> {
+        let parameters: Parameters<'_> =
+            [(&database, Type::TEXT), (&logins, Type::TEXT_ARRAY), (&shared, Type::TEXT)];
+        Ok(self.read_roles(statements::REACH, parameters).await?.reached)
+    }
+
+    async fn read_roles(&self, query: &str, parameters: Parameters<'_>) -> Result<RelatedRoles, PgError> {
+        let client = self.client.lock().await;
         let work = async {
             let mut roles = RelatedRoles::default();
-            for row in client.query_typed(statements::EXPOSURE, &parameters).await? {
+            for row in client.query_typed(query, &parameters).await? {
                 let role = RelatedRole {
                     name: Lossy::text(&row, "name")?,
                     is_admin_role: row.try_get("is_admin_role")?,
                     is_superuser: row.try_get("rolsuper")?,
-                    has_replication_or_bypassrls: row.try_get("has_replication_or_bypassrls")?,
-                    can_join_any_role: row.try_get("can_join_any_role")?,
-                    owns_another_database: row.try_get("owns_another_database")?,
-                    is_another_teams: row.try_get("is_another_teams")?,
+                    power: row.try_get("power")?,
+                    other_database: Lossy::optional(&row, "other_database")?,
                 };
                 if row.try_get("is_reached")? {
                     roles.reached.push(role);

@@ -71,13 +71,6 @@ impl Session {
         self.run(LONG, &format!("cannot create extension \"{extension}\""), &sql).await
     }
 
-    /// Whether the role that has logged in is a superuser.
-    pub(crate) async fn is_superuser(&self) -> Result<bool, PgError> {
-        let roles =
-            self.query_strings("cannot read the role's attributes", statements::ROLE_IF_SUPERUSER, &[]);
-        Ok(!roles.await?.is_empty())
-    }
-
     /// Records `tenant`, given as `namespace/name`, in a line of the comment on the database that was `found`.
     ///
     /// The rest of the comment is the team's. PostgreSQL stores it in the encoding of the database in which it was written, so

@@ -30,7 +30,6 @@ fn a_team_connects_to_its_database() {
     sessions::ctrl_c_cancels_only_the_statement(&team);
     sessions::the_manual_copies_and_loads_a_dump(&team);
     sessions::a_guest_is_warned_until_it_has_a_grant(&team);
-    sessions::a_withheld_table_stays_withheld_after_a_dump_is_loaded(&team);
     variables::the_password_is_only_in_its_variable(&team);
     variables::only_harmless_settings_of_the_user_are_kept(&team);
     variables::gss_encryption_is_disabled_only_where_that_is_safe(&team);

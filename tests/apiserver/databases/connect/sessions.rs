@@ -131,20 +131,6 @@ pub fn a_guest_is_warned_until_it_has_a_grant(team: &Team<'_>) {
     assert_eq!(team.query("reports", "SELECT session_user, name FROM items"), "reports|tea");
 }
 
-pub fn a_withheld_table_stays_withheld_after_a_dump_is_loaded(team: &Team<'_>) {
-    let [withhold] = blocks("Withhold a table");
-    let [load] = blocks("Load a dump");
-    let owner = team.world.secret("orders");
-    team.world.sql_as(&owner, "CREATE TABLE tokens AS SELECT 'private' AS token");
-    team.world.sql_as(&owner, withhold);
-
-    team.output(&load.replace("orders-pr-42", "orders"));
-
-    assert_eq!(team.query("reports", "TABLE tokens"), "");
-    assert_eq!(team.query("reports", "TABLE items"), "tea");
-    assert_eq!(team.query("orders", "TABLE tokens"), "private");
-}
-
 pub fn a_session_delays_a_rotation_and_the_twin_logs_in(team: &Team<'_>) {
     let mut terminal = start_on_terminal(team);
     until_session(team, "state = 'idle'");

@@ -164,7 +164,8 @@ fn a_reader_has_access_until_its_grant_is_removed() {
     });
 }
 
-const PAGES: [&str; 4] = [
+const PAGES: [&str; 5] = [
+    include_str!("../../../../docs/operate/managed-services.md"),
     include_str!("../../../../docs/operate/servers.md"),
     include_str!("../../../../docs/databases/share.md"),
     include_str!("../../../../docs/details/sharing.md"),

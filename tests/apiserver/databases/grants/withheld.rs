@@ -4,9 +4,10 @@ use harness::world::{World, on_each};
 use harness::{advice, wait_until};
 
 use super::{
-    READ, READER, WRITE, create_guest, create_owner, may_run, owner_and_reader, recheck, set_grants,
+    READ, READER, WRITE, blocks, create_guest, create_owner, may_run, owner_and_reader, recheck, set_grants,
     until_admitted, until_entry,
 };
+use crate::databases::connect::Team;
 
 const GROUPS: &str = r#""orders-readers", "orders-writers""#;
 
@@ -33,6 +34,51 @@ fn a_table_is_withheld_before_the_first_guest_consents() {
         assert!(!may_run(world, &reader, "TABLE tokens"));
         until_entry_says(world, "tokens");
     });
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_manuals_recipe_withholds_rows_from_a_view_the_next_partition_and_a_dump() {
+    // A view has `security_invoker` since PostgreSQL 15.
+    let world = &World::builder("withheld-recipe").major(18).start();
+    let [withhold, next_partition] = blocks("Withhold a table");
+    let [load] = blocks("Load a dump");
+    let owner = create_owner(world);
+    world.sql_as(
+        &owner,
+        "CREATE TABLE tokens (year int) PARTITION BY LIST (year);
+         CREATE TABLE tokens_2026 PARTITION OF tokens FOR VALUES IN (2026);
+         CREATE VIEW active_tokens AS TABLE tokens",
+    );
+    set_grants(world, &[READER]);
+    until_entry_says(world, "are prepared");
+
+    world.sql_as(&owner, withhold);
+    create_guest(world, "reports");
+    let reader = until_admitted(world, "reports");
+    world.sql_as(&owner, next_partition);
+    world.sql_as(&owner, "INSERT INTO private.tokens VALUES (2026), (2027)");
+
+    let assert_withheld = || {
+        let relations = "SELECT oid::regclass FROM pg_class WHERE relname ~ 'tokens'";
+        for relation in world.sql("orders", relations).lines() {
+            assert_eq!(
+                world.psql_as(&reader, "orders", &format!("TABLE {relation}")).stdout,
+                "",
+                "{relation}"
+            );
+        }
+        assert!(may_run(world, &reader, READ));
+        assert_eq!(world.sql_as(&owner, "SELECT count(*) FROM active_tokens"), "2");
+    };
+    assert_withheld();
+    Team::new(world).output(&load.replace("orders-pr-42", "orders"));
+    assert_withheld();
+
+    // The load has opened the schema, which the manual closes again.
+    world.sql_as(&owner, withhold.lines().find(|line| line.starts_with("REVOKE")).unwrap());
+    world.sql_as(&owner, "CREATE TABLE private.tokens_2028 PARTITION OF private.tokens FOR VALUES IN (2028)");
+    assert!(!may_run(world, &reader, "TABLE private.tokens_2028"));
 }
 
 #[test]

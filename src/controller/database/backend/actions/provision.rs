@@ -35,7 +35,9 @@ impl Worker<'_> {
         match step {
             Creation::StoreCredential => {
                 drop(connection);
-                return self.store_first(&self.new_credential(None)?).await.map(Some);
+                let mut credential = self.new_credential(None)?;
+                credential.rotation.created_by = Some(self.uid().to_owned());
+                return self.store_first(&credential).await.map(Some);
             }
             Creation::TakeOver => {
                 let mut connection = Box::pin(self.spare_imported_role(connection)).await?;

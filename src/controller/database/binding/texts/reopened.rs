@@ -28,6 +28,10 @@ pub(crate) fn held(database: &Database, cause: &FormerAccess) -> String {
     const ASK: &str = "Ask an administrator of the PostgreSQL server to";
     const UNBINDABLE: &str = "No tenant can bind it";
     const OTHERWISE: &str = "Covenant then continues within a minute. If no former team has that access";
+    let danger = match cause {
+        FormerAccess::Reach(_) => "the next team would get more than this database",
+        _ => "the former team may still reach the database",
+    };
     let (cause, condition) = match cause {
         FormerAccess::ImportedPassword => (
             format!(
@@ -41,6 +45,10 @@ pub(crate) fn held(database: &Database, cause: &FormerAccess) -> String {
             let names = text::first_of(roles.iter().map(|role| format!("{role:?}")), NAMES);
             (format!("{} can still use open sessions. {ASK} end them.", text::cut(names, 150)), OTHERWISE)
         }
+        FormerAccess::Reach(roles) => (
+            format!("it could act as {}. {ASK} take those rights away.", text::cut(roles.clone(), 200)),
+            "If they are meant to stay, and no former team has access",
+        ),
         FormerAccess::Unknown => (
             format!("Covenant cannot read who else has access. {ASK} check that."),
             "If no former team has any",
@@ -54,8 +62,8 @@ pub(crate) fn held(database: &Database, cause: &FormerAccess) -> String {
         (None, _) => (UNBINDABLE, String::new()),
     };
     format!(
-        "{effect}, because the former team may still reach the database: {cause} {condition}, a resource administrator can \
-         end the hold: covenant reopen pgdb/{} --access-checked{recipient}",
+        "{effect}, because {danger}: {cause} {condition}, a resource administrator can end the hold: covenant reopen pgdb/{} \
+         --access-checked{recipient}",
         database.metadata.name
     )
 }

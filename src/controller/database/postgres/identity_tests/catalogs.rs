@@ -92,15 +92,15 @@ async fn a_lookup_takes_nothing_from_a_neighbour() {
     }
 
     for (attributes, expected) in [
-        ("SUPERUSER", (true, false)),
-        ("NOSUPERUSER REPLICATION", (false, true)),
-        ("NOREPLICATION BYPASSRLS", (false, true)),
-        ("NOBYPASSRLS", (false, false)),
+        ("SUPERUSER", (true, Some("SUPERUSER"))),
+        ("NOSUPERUSER REPLICATION", (false, Some("REPLICATION or BYPASSRLS"))),
+        ("NOREPLICATION BYPASSRLS", (false, Some("REPLICATION or BYPASSRLS"))),
+        ("NOBYPASSRLS", (false, None)),
     ] {
         server.sql(&format!("ALTER ROLE monitor {attributes}")).await;
         let admitted = admin.related_roles("shop", &[], false).await.unwrap().admitted;
         let monitor = admitted.iter().find(|role| role.name == "monitor").unwrap();
-        assert_eq!((monitor.is_superuser, monitor.has_replication_or_bypassrls), expected, "{attributes}");
+        assert_eq!((monitor.is_superuser, monitor.power.as_deref()), expected, "{attributes}");
     }
 }
 

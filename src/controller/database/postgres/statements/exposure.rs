@@ -1,28 +1,46 @@
-//! The statement that reads access which Covenant has not given. It is no part of `FIND`, so no revocation depends on it.
+//! The statements that read access which Covenant has not given. They are no part of `FIND`, so no revocation depends on them.
 
 /// Lists roles that concern the database `$1`. `is_reached` says which of two kinds a role is:
 ///
-/// - False: it was given CONNECT, or the membership of one of the logins `$2`.
+/// - False: it was given CONNECT, or the membership of one of the logins `$2`. A membership with neither INHERIT nor SET gives
+///   no access. Since PostgreSQL 16, a role's creator keeps one. Older servers lack these columns, hence the JSON.
 ///
-/// - True, and only if `$3` is: it is the database's owner, or the owner is its member, directly or not. The search ends at
-///   the admin role, which is a member of every Tenant's role.
+/// - True, and only if `$follows` is: it is the owner or a login, or has one as a member, directly or not. The search ends at
+///   the admin role, which is a member of every Tenant's role. Its `other_database` meets the condition `$has_rights`.
 ///
-/// Markers begin with `$4`. Ranges and `OFFSET 0` keep the planner to the indexes, as in `FIND`.
-pub(crate) const EXPOSURE: &str = concat!("
+/// `power` follows the rule of `takeover.sql`. But since PostgreSQL 16, a login's own CREATEROLE reaches no other role.
+/// Ranges and `OFFSET 0` keep the planner to the indexes, as in `FIND`.
+macro_rules! related_roles {
+    ($follows:literal, $has_rights:literal, $filter:literal) => { concat!("
 WITH RECURSIVE reached (id) AS (
-    SELECT datdba FROM pg_database WHERE datname = $1 AND $3
+    SELECT unnest(datdba || ARRAY(TABLE logins)) FROM pg_database WHERE datname = $1 AND ", $follows, "
     UNION SELECT unnest(ARRAY(SELECT roleid FROM pg_auth_members WHERE member BETWEEN id AND id))
-            FROM reached WHERE pg_get_userbyid(id) <> current_user)
+            FROM reached WHERE pg_get_userbyid(id) <> current_user),
+     logins AS (SELECT oid FROM pg_roles WHERE rolname = ANY ($2::name[]))
 SELECT ", bytes!("rolname"), " AS name, is_reached, rolname = current_user AS is_admin_role, rolsuper,
-       rolreplication OR rolbypassrls AS has_replication_or_bypassrls,
-       rolcreaterole AND current_setting('server_version_num')::int4 < 160000 AS can_join_any_role,
-       is_reached AND id = ANY (ARRAY(SELECT datdba FROM pg_database WHERE datname <> $1)) AS owns_another_database,
-       is_reached AND coalesce(starts_with(shobj_description(id, 'pg_authid'), $4), false)
-           AND shobj_description(id, 'pg_authid') IS DISTINCT FROM
-               (SELECT shobj_description(datdba, 'pg_authid') FROM pg_database WHERE datname = $1) AS is_another_teams
+       CASE WHEN rolsuper THEN 'SUPERUSER' WHEN rolreplication OR rolbypassrls THEN 'REPLICATION or BYPASSRLS'
+            WHEN rolcreaterole AND (is_group OR current_setting('server_version_num')::int4 < 160000) THEN 'CREATEROLE'
+            WHEN is_group AND rolname ~ '^(pg|rds)_' AND rolname <> 'pg_use_reserved_connections' THEN 'predefined role' END AS power,
+       (SELECT ", bytes!("min(datname::text)"), " FROM pg_database
+         WHERE is_reached AND datname <> $1 AND ", $has_rights, ") AS other_database
   FROM (SELECT grantee, false FROM pg_database, aclexplode(datacl) WHERE datname = $1 AND privilege_type = 'CONNECT'
-        UNION SELECT unnest(ARRAY(SELECT member FROM pg_auth_members WHERE roleid = login.oid)), false
-                FROM pg_roles login WHERE rolname = ANY ($2::name[])
+        UNION SELECT unnest(ARRAY(SELECT member FROM pg_auth_members m WHERE roleid = logins.oid AND NOT to_jsonb(m) @>
+                                      jsonb_build_object('inherit_option', false, 'set_option', false))), false FROM logins
         UNION SELECT unnest(ARRAY(TABLE reached)), true) AS found (id, is_reached),
-       LATERAL (SELECT * FROM pg_roles WHERE oid = id OFFSET 0) AS attributes
- ORDER BY 1");
+       LATERAL (SELECT *, rolname <> ALL ($2::name[]) AS is_group FROM pg_roles WHERE oid = id OFFSET 0) AS attributes
+ WHERE ", $filter, " ORDER BY 1") };
+}
+
+/// For every check. It lists the reached roles only if `$3` is true, and counts only owning another database.
+pub(crate) const EXPOSURE: &str = related_roles!("$3", "datdba = id", "true");
+
+/// For a new import and a hold. It counts any object or privilege in another database, except in `$3` if the login is a guest
+/// there. The roles for monitoring are left out, because they cannot read tables.
+pub(crate) const REACH: &str = related_roles!(
+    "true",
+    "oid IN (SELECT CASE dbid WHEN 0 THEN objid ELSE dbid END FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass
+                AND refobjid BETWEEN id AND id AND (dbid <> 0 OR classid = 'pg_database'::regclass))
+     AND NOT EXISTS (SELECT FROM reached g WHERE datname = $3 AND pg_get_userbyid(g.id) ~ '-(readers|writers)$'
+                        AND split_part(shobj_description(g.id, 'pg_authid'), ' ', 1) = shobj_description(datdba, 'pg_authid'))",
+    "rolname NOT IN ('pg_monitor', 'pg_read_all_settings', 'pg_read_all_stats', 'pg_stat_scan_tables')"
+);
