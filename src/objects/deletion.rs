@@ -60,6 +60,7 @@ mod tests {
     use super::Effect::{Drops, Keeps, KeepsByRelease};
     use super::*;
     use crate::api::names::ABANDON_ANNOTATION;
+    use crate::api::postgresql_database::effective::Source;
 
     /// The effect for a Database that was released with the policy Delete, after replacing one field.
     fn effect_with(pointer: &str, value: Value) -> Option<Effect> {

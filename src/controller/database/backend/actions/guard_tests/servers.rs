@@ -162,7 +162,8 @@ async fn a_verification_records_a_change_of_the_server_or_of_either_oid() {
     ] {
         let mut stored =
             bench.store("d1", &Credential { evidence: Some(recorded), ..login("shop", "one") }).await;
-        let result = worker.verify(&mut connection, &mut stored, &worker.ownership_in(&catalog), None).await;
+        let result =
+            worker.verify(&mut connection, &mut stored, &worker.ownership_in(&catalog), None, false).await;
         assert_eq!(bench.api.writes().len(), writes, "{result:?}");
     }
 }
