@@ -120,7 +120,7 @@ mod nightly {
     #[ignore = "slow"]
     fn an_import_that_has_had_a_tenant_is_not_refused_after_a_restore() {
         let world = &World::new("import-restored");
-        let spec = existing_database(world, "shop", "IN ROLE pg_read_all_data");
+        let spec = existing_database(world, "shop", "IN ROLE pg_read_server_files");
         let annotations =
             json!({format!("{GROUP}/last-tenant"): "shop/shop/0b1f6c1e-0000-4000-8000-000000000001"});
 
@@ -129,7 +129,7 @@ mod nightly {
 
         let verified =
             world.lab.until(DATABASE, "shop", "verified", |found| found["status"]["identity"].is_object());
-        assert!(message(&verified).contains("pg_read_all_data"), "{verified}");
+        assert!(message(&verified).contains("pg_read_server_files"), "{verified}");
     }
 
     #[test]
