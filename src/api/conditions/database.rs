@@ -185,8 +185,8 @@ ready_reasons! {
                 covenant reopen (both need the RBAC verb reopen). Or delete the Database, but revoke its password \
                 first: with reclaimPolicy Retain, the data and the password stay on the server, and no object lists them",
         /// False: the database is changing teams, and the former one may still reach the data: another role can connect or has
-        /// a session, or the password is an imported one. No Tenant can bind it or get its Secret meanwhile. It can still be
-        /// revoked or dropped.
+        /// a session, or the password is an imported one. Or its role has rights beyond the database. No Tenant can bind it or
+        /// get its Secret meanwhile. It can still be revoked or dropped.
         FormerAccessRemains: Degraded
             => "ask an administrator of the PostgreSQL server to end the access that the message names. If it is meant to \
                 stay, or once an imported password is changed, ask a resource administrator to run the command in the \

@@ -134,7 +134,7 @@ mod nightly {
 
     #[test]
     #[ignore = "slow"]
-    fn covenants_own_grants_hold_nobody() {
+    fn ended_grants_hold_nobody_and_a_held_tenant_is_no_guest() {
         let world = &World::new("reach-grants");
         let lab = &world.lab;
         let sharing_with = |guests: &[&str]| {
@@ -153,7 +153,7 @@ mod nightly {
         let admitted = "SELECT has_database_privilege('shop', 'orders', 'CONNECT')";
         harness::wait_until("the grant has ended", || world.sql("postgres", admitted) == "f");
 
-        // Another role holds the Database, until its next Tenant is bound and has become a guest.
+        // Another role holds the Database, also once its next Tenant is bound.
         world.sql("postgres", "CREATE ROLE friend; GRANT CONNECT ON DATABASE shop TO friend");
         lab.start_command(&format!("covenant reopen pgdb/{database}"));
         world.until_message(DATABASE, &database, "other roles can connect. Ask");
@@ -161,7 +161,9 @@ mod nightly {
         spec["delivery"] = json!({"database": "orders"});
         let next = json!({"namespace": lab.namespace, "name": "next", "uid": uid(&lab.create(TENANT, "next", &spec))});
         world.patch_spec(DATABASE, &database, &json!({"tenantRef": next}));
-        harness::wait_until("the guest is admitted", || world.sql("postgres", admitted) == "t");
+        lab.until_reason(TENANT, "next", HELD);
+        lab.until_idle();
+        assert_eq!(world.sql("postgres", admitted), "f");
 
         world.sql("postgres", "DROP OWNED BY friend");
         check_again(world, &database);

@@ -159,6 +159,9 @@ fn guest_login(
         Err(GrantReason::OtherInstance)
     } else if own.is_import() {
         Err(GrantReason::ImportNotSupported)
+    } else if !guest.has_secret() && own.former_team().is_some() {
+        // The role may be held, because a former team's login can still act as it.
+        Err(GrantReason::GuestNotReady)
     } else if own.needs_revocation(Some(guest)) {
         // A former team may still know the password of the guest's role.
         Err(GrantReason::RevocationRequired)

@@ -7,7 +7,7 @@ use super::session::{SHORT, Session};
 use super::{PgError, statements};
 use crate::controller::database::server::{RelatedRole, RelatedRoles};
 
-type Parameters<'a> = [(&'a (dyn ToSql + Sync), Type); 3];
+type Parameters<'a> = [(&'a (dyn ToSql + Sync), Type)];
 
 impl Session {
     /// Lists the roles that have a session in `database`. Leaves out its `logins`, superusers, and the members of the admin
@@ -19,11 +19,11 @@ impl Session {
         connect_role: Option<&str>,
     ) -> Result<Vec<String>, PgError> {
         let client = self.client.lock().await;
-        let parameters: Parameters<'_> =
-            [(&database, Type::TEXT), (&logins, Type::TEXT_ARRAY), (&connect_role, Type::TEXT)];
+        let parameters: &Parameters<'_> =
+            &[(&database, Type::TEXT), (&logins, Type::TEXT_ARRAY), (&connect_role, Type::TEXT)];
 
         let work = async {
-            let rows = client.query_typed(statements::OTHER_ROLES_WITH_SESSIONS, &parameters).await?;
+            let rows = client.query_typed(statements::OTHER_ROLES_WITH_SESSIONS, parameters).await?;
             Ok(rows.iter().map(|row| Lossy::text(row, "name")).collect::<Result<_, _>>()?)
         };
 
@@ -38,28 +38,26 @@ impl Session {
         logins: &[&str],
         is_import: bool,
     ) -> Result<RelatedRoles, PgError> {
-        let parameters: Parameters<'_> =
-            [(&database, Type::TEXT), (&logins, Type::TEXT_ARRAY), (&is_import, Type::BOOL)];
+        let parameters: &Parameters<'_> =
+            &[(&database, Type::TEXT), (&logins, Type::TEXT_ARRAY), (&is_import, Type::BOOL)];
         self.read_roles(statements::EXPOSURE, parameters).await
     }
 
-    /// Lists the `logins` of `database` and their groups, with their rights elsewhere, apart from a grant on `shared`.
+    /// Lists the `logins` of `database` and their groups, with their rights elsewhere.
     pub(crate) async fn reached_roles(
         &self,
         database: &str,
         logins: &[&str],
-        shared: Option<&str>,
     ) -> Result<Vec<RelatedRole>, PgError> {
-        let parameters: Parameters<'_> =
-            [(&database, Type::TEXT), (&logins, Type::TEXT_ARRAY), (&shared, Type::TEXT)];
+        let parameters: &Parameters<'_> = &[(&database, Type::TEXT), (&logins, Type::TEXT_ARRAY)];
         Ok(self.read_roles(statements::REACH, parameters).await?.reached)
     }
 
-    async fn read_roles(&self, query: &str, parameters: Parameters<'_>) -> Result<RelatedRoles, PgError> {
+    async fn read_roles(&self, query: &str, parameters: &Parameters<'_>) -> Result<RelatedRoles, PgError> {
         let client = self.client.lock().await;
         let work = async {
             let mut roles = RelatedRoles::default();
-            for row in client.query_typed(query, &parameters).await? {
+            for row in client.query_typed(query, parameters).await? {
                 let role = RelatedRole {
                     name: Lossy::text(&row, "name")?,
                     is_admin_role: row.try_get("is_admin_role")?,

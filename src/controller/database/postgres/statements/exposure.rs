@@ -34,13 +34,11 @@ SELECT ", bytes!("rolname"), " AS name, is_reached, rolname = current_user AS is
 /// For every check. It lists the reached roles only if `$3` is true, and counts only owning another database.
 pub(crate) const EXPOSURE: &str = related_roles!("$3", "datdba = id", "true");
 
-/// For a new import and a hold. It counts any object or privilege in another database, except in `$3` if the login is a guest
-/// there. The roles for monitoring are left out, because they cannot read tables.
+/// For a new import and a hold. It counts any object or privilege in another database. The roles for monitoring are left out,
+/// because they cannot read tables.
 pub(crate) const REACH: &str = related_roles!(
     "true",
     "oid IN (SELECT CASE dbid WHEN 0 THEN objid ELSE dbid END FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass
-                AND refobjid BETWEEN id AND id AND (dbid <> 0 OR classid = 'pg_database'::regclass))
-     AND NOT EXISTS (SELECT FROM reached g WHERE datname = $3 AND pg_get_userbyid(g.id) ~ '-(readers|writers)$'
-                        AND split_part(shobj_description(g.id, 'pg_authid'), ' ', 1) = shobj_description(datdba, 'pg_authid'))",
+                AND refobjid BETWEEN id AND id AND (dbid <> 0 OR classid = 'pg_database'::regclass))",
     "rolname NOT IN ('pg_monitor', 'pg_read_all_settings', 'pg_read_all_stats', 'pg_stat_scan_tables')"
 );
