@@ -4247,8 +4247,9 @@ policies/database-reopen.yaml: |
   #   - to remove spec.tenantRef, which gives a released database back for use by another Tenant. Not while the Database is being
   #     deleted, and not while it is still being released. That no Tenant of the old UID is alive is the webhook's question and the
   #     controller's;
-  #   - to remove an annotation that keeps Tenants away: `…/reserved-for`, and without a Tenant `…/drop-requested` or `…/former-uid`;
-  #   - to add or change `…/reserved-for` on an existing Database;
+  #   - to remove an annotation that keeps Tenants away: `…/reserved-for` or `…/last-tenant`, and without a Tenant
+  #     `…/drop-requested` or `…/former-uid`;
+  #   - to add or change `…/reserved-for` or `…/last-tenant` on an existing Database;
   #   - to set the annotations `…/access-checked` and `…/reopened`, which let Tenants have a former team's data;
   #   - to set the annotation `…/abandon`, which leaves a database on a server that will not come back;
   #   - to set the annotation `…/former-uid`, which takes a database and its login over;
@@ -4278,7 +4279,8 @@ policies/database-reopen.yaml: |
           request.operation == 'UPDATE' && oldObject.?spec.?tenantRef.hasValue() && !object.?spec.?tenantRef.hasValue()
       - name: removesAnnotations
         expression: >-
-          request.operation != 'UPDATE' ? [] : (['database.ayatori.ddupan.top/reserved-for']
+          request.operation != 'UPDATE' ? [] : (['database.ayatori.ddupan.top/reserved-for',
+          'database.ayatori.ddupan.top/last-tenant']
           + (oldObject.?spec.?tenantRef.hasValue() ? []
           : ['database.ayatori.ddupan.top/drop-requested', 'database.ayatori.ddupan.top/former-uid'])).filter(name,
           oldObject.metadata.?annotations[?name].hasValue() && !object.metadata.?annotations[?name].hasValue())
@@ -4287,7 +4289,8 @@ policies/database-reopen.yaml: |
           (['database.ayatori.ddupan.top/abandon', 'database.ayatori.ddupan.top/former-uid',
           'database.ayatori.ddupan.top/hand-back', 'database.ayatori.ddupan.top/confirm-database',
           'database.ayatori.ddupan.top/access-checked', 'database.ayatori.ddupan.top/reopened']
-          + (request.operation == 'CREATE' ? [] : ['database.ayatori.ddupan.top/reserved-for'])).filter(name,
+          + (request.operation == 'CREATE' ? [] : ['database.ayatori.ddupan.top/reserved-for',
+          'database.ayatori.ddupan.top/last-tenant'])).filter(name,
           object.metadata.?annotations[?name].hasValue()
           && (request.operation == 'CREATE'
           || object.metadata.?annotations[?name] != oldObject.metadata.?annotations[?name]))

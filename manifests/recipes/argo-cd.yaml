@@ -97,9 +97,9 @@ data:
     local long_ago = os.date("%Y-%m-%dT%H:%M:%SZ", os.time(os.date("!*t")) - 300)
     local degraded = {
       InstanceDeleting = true, Conflict = true, DatabaseDeleting = true, DatabaseLost = true,
-      ProvisioningFailed = true, CredentialRefused = true, ConnectionNotSecure = true, ExtensionNotAvailable = true,
-      SecretNameTaken = true, DeliveryFailed = true, InstanceIdentityChanged = true, AdmissionDenied = true,
-      InvalidSpec = true
+      FormerAccessRemains = true, ProvisioningFailed = true, CredentialRefused = true, ConnectionNotSecure = true,
+      ExtensionNotAvailable = true, SecretNameTaken = true, DeliveryFailed = true, InstanceIdentityChanged = true,
+      AdmissionDenied = true, InvalidSpec = true
     }
     local ready = nil
     for _, condition in ipairs((obj.status or {}).conditions or {}) do

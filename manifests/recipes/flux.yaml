@@ -62,8 +62,8 @@ spec:
       failed: |-
         status.conditions.exists(c, c.type == 'Ready' && c.reason in [
           'InstanceDeleting', 'Conflict', 'DatabaseDeleting', 'DatabaseLost',
-          'ProvisioningFailed', 'CredentialRefused', 'ConnectionNotSecure', 'ExtensionNotAvailable',
-          'SecretNameTaken', 'DeliveryFailed', 'InstanceIdentityChanged', 'AdmissionDenied',
-          'InvalidSpec'
+          'FormerAccessRemains', 'ProvisioningFailed', 'CredentialRefused', 'ConnectionNotSecure',
+          'ExtensionNotAvailable', 'SecretNameTaken', 'DeliveryFailed', 'InstanceIdentityChanged',
+          'AdmissionDenied', 'InvalidSpec'
         ])
       current: status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')

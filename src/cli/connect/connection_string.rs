@@ -7,6 +7,7 @@ pub(super) type Settings<'a> = BTreeMap<&'a str, String>;
 
 /// The settings of each URL of PostgreSQL in `word`, which may be a script or SQL.
 pub(super) fn urls_in(word: &str) -> impl Iterator<Item = Settings<'_>> {
+    let word = without_expansions(word);
     let is_script = word.contains(char::is_whitespace);
     let is_end = move |letter: char| is_script && (letter.is_whitespace() || "'`;|<>)".contains(letter));
     let starts: Vec<_> =
@@ -15,6 +16,13 @@ pub(super) fn urls_in(word: &str) -> impl Iterator<Item = Settings<'_>> {
         let (before, rest) = word.split_at(start);
         url_settings(&rest.split(is_end).next()?.replace('"', ""), before.ends_with("jdbc:"))
     })
+}
+
+/// Shortens each `${…}` to `$`. The caller's shell has left it alone, so it stands for one of the Tenant's variables.
+fn without_expansions(word: &str) -> String {
+    let mut parts = word.split("${");
+    let first = parts.next().unwrap_or_default().to_owned();
+    parts.fold(first, |text, part| text + "$" + part.split_once('}').map_or(part, |(_, rest)| rest))
 }
 
 /// `None` unless `url` is one of PostgreSQL. Its scheme may name a driver, as in `postgresql+psycopg2`.

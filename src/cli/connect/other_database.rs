@@ -156,6 +156,9 @@ mod tests {
             "postgres://me:a;b@db/shop",
             "flyway -url=jdbc:postgresql://$PGHOST:$PGPORT/$PGDATABASE?sslmode=$PGSSLMODE",
             "psql postgres://\"$PGUSER\"@\"${PGHOST}\"/shop",
+            "tool \"postgresql+asyncpg://${DATABASE_URL#*://}\"",
+            "tool \"x://${DATABASE_URL#postgresql://}\"",
+            "psql postgres://${PGHOST:-db}/shop",
         ] {
             assert!(!is_refused(word, None), "{word}");
         }

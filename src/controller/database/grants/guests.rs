@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::api::postgresql_tenant::grants::{Access, GrantReason};
-use crate::objects::{Database, ObjectName, Tenant};
+use crate::objects::{Database, ObjectName, REVOKED, Tenant};
 
 /// All that the objects say about the guests of one Database. A decision holds as long as this stays the same.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -159,8 +159,8 @@ fn guest_login(
         Err(GrantReason::OtherInstance)
     } else if own.is_import() {
         Err(GrantReason::ImportNotSupported)
-    } else if !guest.has_secret() && own.former_team().is_some() {
-        // The role may be held, because a former team's login can still act as it.
+    } else if !guest.has_secret() && own.status.former_password.as_deref() == Some(REVOKED) {
+        // The role is changing teams and may be held, because a former team's login can still act as it.
         Err(GrantReason::GuestNotReady)
     } else if own.needs_revocation(Some(guest)) {
         // A former team may still know the password of the guest's role.

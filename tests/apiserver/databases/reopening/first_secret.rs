@@ -9,7 +9,8 @@ use harness::world::{World, guest_of, new_database};
 use serde_json::{Value, json};
 
 use super::{
-    HELD, ask_for_shop, assert_gets_no_secret, assert_turned_away, check_again, held, let_friend_in, prune,
+    HELD, ask_for_shop, asking_for_shop, assert_gets_no_secret, assert_turned_away, check_again, held,
+    let_friend_in, prune,
 };
 
 #[test]
@@ -79,8 +80,10 @@ fn a_binding_by_hand_keeps_the_hold_which_blocks_no_revocation_or_deletion() {
     lab.until_idle();
     assert_eq!(world.sql("postgres", "SELECT has_database_privilege('guest', 'shop', 'CONNECT')"), "f");
 
-    world.annotate(DATABASE, &blog, "revoke", "1");
-    world.until_answered(DATABASE, &blog, "revocation", "1");
+    let revoked = lab.run_command(&format!("covenant revoke pgdb/{blog}"));
+    assert!(revoked.contains(HELD), "{revoked}");
+    let on_tenant = ["revoke", "pgt/leaving", "--namespace", &lab.namespace, "--yes"];
+    world.run_covenant(&on_tenant).assert_code(1).assert_stderr_has("it is held");
     lab.set_reclaim_policy(&blog, "Delete");
     lab.delete_and_wait(TENANT, "leaving");
     lab.until_gone(DATABASE, &blog);
@@ -142,7 +145,14 @@ fn without_a_stored_password_a_take_over_waits_for_a_request_and_trusts_no_comme
     lab.until_idle();
     assert!(world.logs_in(&former), "nobody has asked for a new password");
 
-    lab.follow_without_waiting(&lost, "covenant rotate");
+    // Nor does a hand-back make that password the new team's.
+    world.release("next");
+    lab.create(TENANT, "next", &asking_for_shop());
+    world.until_message(DATABASE, &database, "covenant hand-back");
+    lab.start_command(&format!("covenant hand-back pgdb/{database}"));
+    lab.until_reason(DATABASE, &database, "CredentialLost");
+
+    lab.follow(&lost, "covenant rotate");
     assert_gets_no_secret(world, "next");
     assert!(!world.logs_in(&former));
     assert_eq!(world.session_count(), "0");

@@ -58,10 +58,13 @@ fn prune(world: &World, name: &str) {
     world.lab.delete_and_wait(DATABASE, &database);
 }
 
+fn asking_for_shop() -> Value {
+    json!({"provision": {"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop"}})
+}
+
 /// Creates the Tenant `tenant` for the database and role `shop`, and returns its Database's offer to take them over.
 fn ask_for_shop(world: &World, tenant: &str) -> (String, String) {
-    let names = json!({"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop"});
-    world.lab.create(TENANT, tenant, &json!({"provision": names}));
+    world.lab.create(TENANT, tenant, &asking_for_shop());
     world.lab.until_reason(TENANT, tenant, "ProvisioningFailed");
     let database = world.database_of(tenant);
     let offer = world.until_message(DATABASE, &database, "former-uid");
