@@ -89,7 +89,7 @@ fn the_record_of_the_last_tenant_restarts_nothing() {
     let _controller = platform.start_controller("upgraded");
     wait_until("the Tenant is recorded", || platform.is_tenant_recorded());
     world.lab.cluster().wait_for("externalsecret", &world.lab.namespace, DELIVERED, |external| {
-        external["spec"]["data"][0]["remoteRef"]["version"] == (released + 1).to_string()
+        external["spec"]["data"][0]["remoteRef"]["version"].as_str() == Some(&(released + 1).to_string())
     });
     world.assert_ready_unchanged(&tenant);
     // The label shows when the operator has synced from that version.
@@ -125,7 +125,9 @@ fn an_upgrade_goes_on_if_the_store_refuses_the_record() {
     let (proxy, logged) = (VaultProxy::start(vault), world.server.log().len());
     world.restart_with(vault.flags(&[&proxy.flag]));
     wait_until("the write is refused", || proxy.count("/v1/secret/") > proxy.count("GET /v1/secret/"));
-    wait_until("the login is tested", || world.server.log()[logged..].contains("user=shop database=shop "));
+    wait_until("the login is tested", || {
+        world.server.log().split_at(logged).1.contains("user=shop database=shop ")
+    });
     world.lab.until_idle();
 
     for object in &before {

@@ -26,7 +26,7 @@ pub(super) fn objects(kind: Kind, edits: &str) -> Objects {
         },
         "pgdb": {
             "metadata": {"name": "tenant-t", "uid": "d"},
-            "spec": {"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop",
+            "spec": {"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop", "source": "Provision",
                 "tenantRef": {"namespace": "team", "name": "shop", "uid": "t"}},
             "status": {"phase": "Bound", "conditions": conditions},
         },
@@ -140,7 +140,12 @@ fn only_a_released_database_is_handed_on() {
         ("pgt=null", "applies", "no Tenant waits", "skipped"),
         ("pgt.spec.provision.locale=C", "applies", "another database", "refused"),
         ("pgt.spec.provision.database=b pgt.status.phase=Ready", "applies", "another database", "skipped"),
-        ("pgt.status.databaseRef.name=b", "applies", "bound to the Database b", "refused"),
+        (
+            "pgt.status.databaseRef.name=b pgt.status.databaseRef.uid=b",
+            "applies",
+            "bound to the Database b",
+            "refused",
+        ),
         ("pgdb.status.release.completed=true", "applies", "drops nothing on the server", "refused"),
         ("pgdb.status=null", "Pending, not Released", "Pending, not Released", "refused"),
         ("pgdb.status.phase=Bound pgt.metadata.uid=t", "is Bound", "is Bound", "unconcerned"),
@@ -182,7 +187,8 @@ fn a_reopening_is_complete_when_the_database_is_verified() {
         (format!("{free} {recorded} pgdb.metadata.generation=2"), "Pending"),
         (format!("{free} {recorded} pgdb.ready=Conflict"), "Blocked"),
         (format!("{free} pgdb.ready=Conflict pgdb.metadata.generation=2"), "Pending"),
-        (format!("{free} {recorded}"), "Complete"),
+        (format!("{free} {recorded}"), "Pending"),
+        (format!("{free} {recorded} pgdb.status.formerPassword=Revoked"), "Complete"),
         (format!("{free}, {recorded} pgdb.spec.tenantRef.uid=new"), "Complete"),
         (format!("{recorded} pgdb.spec.tenantRef.uid=new"), "Failed"),
     ] {

@@ -12,6 +12,7 @@ use crate::cli::request::plan::reopen::Reopen;
 use crate::cli::request::plan::request::{Plan as _, Progress};
 
 const DELETE: &str = "pgdb.spec.reclaimPolicy=Delete";
+const REVOKED: &str = "pgdb.status.formerPassword=Revoked";
 
 fn objects(database: Value) -> Objects {
     Objects::new(Kind::PostgreSQLDatabase, database)
@@ -61,7 +62,7 @@ fn a_cancellation_follows_the_policy_and_waits_for_the_new_message() {
         "its drop is cancelled. Its policy is now Retain instead of Delete."
     );
 
-    assert!(matches!(plan.observe(&objects(stored("Available", ""))), Progress::Complete { .. }));
+    assert!(matches!(plan.observe(&objects(stored("Available", REVOKED))), Progress::Complete { .. }));
     assert_eq!(plan.take_news(), None);
 }
 

@@ -22,7 +22,7 @@ impl Worker<'_> {
         record: LastTenant,
     ) -> Result<(), Stop> {
         if let (Some(_), LastTenant::Named(tenant)) = (self.tenant, &record) {
-            self.fail_if_awaited(self.comment_on_database(connection, ownership, tenant).await)?;
+            self.fail_if_awaited(self.write_tenant_line(connection, ownership, tenant).await)?;
         }
 
         let stored = &state.require_stored()?.credential.rotation;
@@ -72,7 +72,7 @@ impl Worker<'_> {
 
     /// Writes the name of `tenant` into the database's comment, and checks that it is there. The comment outlasts the cluster,
     /// and keeps an older backup from giving the database back to a previous Tenant.
-    async fn comment_on_database(
+    async fn write_tenant_line(
         &self,
         connection: &mut Connection<'_>,
         ownership: &Ownership,

@@ -3,4 +3,5 @@
 pub(super) mod deliver;
 mod delivery_check;
 pub(super) mod read;
+mod rotation_status;
 mod try_login;
