@@ -36,6 +36,9 @@ fn assert_database_with_reused_names_is_untouched(statuses: Statuses) {
         json!({"provision": {"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop"}});
     tenant_with_row(&world, "other", &names, "Retain");
     let (others, before) = (world.secret("other"), catalog(&world));
+    // The comment would show the other team too, so only without it do the OIDs decide.
+    world.kill();
+    world.sql("postgres", "COMMENT ON DATABASE shop IS NULL");
 
     replace_cluster(&world, &backup, statuses);
     hand_back(&world, &["shop"]);

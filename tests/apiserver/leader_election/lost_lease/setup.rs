@@ -7,7 +7,7 @@ use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, uid};
 use harness::vault::{IN_MEMORY, Vault};
 use harness::world::team::rotating_database;
 use harness::world::wired::is_credential;
-use harness::world::{World, store};
+use harness::world::{World, new_database, store};
 use serde_json::json;
 
 use super::succession::{Succession, closing};
@@ -37,11 +37,15 @@ fn a_former_leader_applies_no_setting() {
     succession
         .assert_former_leader_refuses(|| world.patch_spec(INSTANCE, "main", &json!({"connectRole": null})));
 
-    // The owner may install the first extension. Only the admin role can try the second.
-    let ask_for = |extension| world.patch_spec(TENANT, "shop", &json!({"extensions": extension}));
-    succession.assert_former_leader_refuses(|| ask_for(json!(["citext"])));
-    succession
-        .assert_former_leader_refuses_after(&[ADMIN_LOGIN_TO_SHOP], || ask_for(json!(["citext", "dblink"])));
+    // The owner may install the first extension. Only the admin role can try the second, and only in a new database.
+    succession.assert_former_leader_refuses(|| {
+        world.patch_spec(TENANT, "shop", &json!({"extensions": ["citext"]}))
+    });
+    let mut spec = new_database();
+    spec["extensions"] = json!(["dblink"]);
+    succession.assert_former_leader_refuses_after(&[&ADMIN_LOGIN_TO_SHOP.replace("shop", "blog")], || {
+        world.lab.create(TENANT, "blog", &spec);
+    });
 }
 
 #[test]

@@ -89,9 +89,11 @@ fn a_retired_login_that_a_restore_opens_is_closed_again() {
 
 #[test]
 #[ignore = "slow"]
-fn a_released_database_repeats_its_last_revocation_after_a_restore_and_reports_an_older_password() {
+fn a_released_database_repeats_its_last_revocation_after_a_restore_and_reports_an_unknown_password() {
     let world = World::builder("old-released").inspected_often().start();
-    let leaked = world.tenant("shop", &new_database());
+    let mut leaked = world.tenant("shop", &new_database());
+    // Covenant would recognize the first password, and revoke it again.
+    leaked["password"] = "one that Covenant has not kept".into();
     let last = world.revoke("shop", "1");
     let database = world.release("shop");
     world.annotate(DATABASE, &database, "revoke", "1");
