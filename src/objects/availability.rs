@@ -8,6 +8,9 @@ use crate::api::conditions::{Condition, DatabaseCondition, DatabaseReason};
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::Release;
 
+/// Ends a value of `access-checked` that also accepts the rights of the role beyond its database.
+pub(crate) const ACCEPTS_RIGHTS: &str = "/rights";
+
 /// The Tenants that can bind a Database now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Availability<'a> {
@@ -80,7 +83,14 @@ impl Database {
 
     /// The cause of a hold. `found` is what a check has found on the server after the former team's password had ended.
     pub(crate) fn hold(&self, tenant: Option<&Tenant>, found: Option<&FormerAccess>) -> Option<FormerAccess> {
-        if self.access_checked.as_deref() == Some(self.hold_id()) || tenant.is_some_and(Tenant::has_secret) {
+        let is_accepted = match self.access_checked.as_deref().and_then(|it| it.strip_prefix(self.hold_id()))
+        {
+            Some(ACCEPTS_RIGHTS) => true,
+            // Only a hold names the role's rights elsewhere, so a confirmation from before it says nothing about them.
+            Some("") => !matches!(found, Some(FormerAccess::Reach(_))),
+            _ => false,
+        };
+        if is_accepted || tenant.is_some_and(Tenant::has_secret) {
             return None;
         }
         if self.is_import() {
@@ -95,7 +105,7 @@ impl Database {
         self.latest_release().and_then(Release::tenant_uid).or(annotated).or(self.former_uid.as_deref())
     }
 
-    /// The value of `access-checked` that ends a hold. It is another one for each team that leaves.
+    /// The UID in a value of `access-checked` that ends a hold. It is another one for each team that leaves.
     pub(crate) fn hold_id(&self) -> &str {
         self.former_team().unwrap_or(&self.metadata.uid)
     }

@@ -13,7 +13,7 @@ mod tenant;
 
 use std::collections::BTreeMap;
 
-pub(crate) use self::availability::{Availability, Closure, FormerAccess};
+pub(crate) use self::availability::{ACCEPTS_RIGHTS, Availability, Closure, FormerAccess};
 pub(crate) use self::deletion::Effect;
 pub(crate) use self::grants::{INHERITED, REVOKED};
 pub use self::name::ObjectName;

@@ -48,8 +48,12 @@ fn a_reopening_is_held_while_its_roles_have_rights_in_another_database() {
     let database = world.release("shop");
     lab.create(TENANT, "next", &claim(&database));
 
-    lab.start_command(&format!("covenant reopen pgdb/{database}"));
+    // This confirmation is about the former team, because nothing has named those rights yet.
+    let target = format!("pgdb/{database}");
+    let result = world.run_covenant(&["reopen", &target, "--access-checked", "--yes"]);
 
+    result.assert_code(1).assert_stderr_has("payroll");
+    world.run_covenant(&["reopen", &target, "--dry-run"]).assert_code(1).assert_stderr_has("payroll");
     let hold = message(&lab.until_reason(DATABASE, &database, HELD));
     assert!(hold.contains(r#""shop" (rights in database "payroll")"#), "{hold}");
     for (statements, cause) in [
@@ -76,6 +80,13 @@ fn a_reopening_is_held_while_its_roles_have_rights_in_another_database() {
     world.sql("postgres", "REVOKE pg_read_all_data FROM shop");
     check_again(world, &database);
     lab.until_reason(TENANT, "next", "Ready");
+
+    // During the hold, the confirmation accepts them.
+    world.sql("postgres", "GRANT pg_read_all_data TO shop");
+    world.release("next");
+    lab.start_command(&format!("covenant reopen {target}"));
+    lab.follow(&message(&lab.until_reason(DATABASE, &database, HELD)), "covenant reopen");
+    lab.until_reason(DATABASE, &database, "Available");
 }
 
 #[test]

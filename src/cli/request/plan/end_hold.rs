@@ -8,11 +8,12 @@ use crate::api::conditions::DatabaseReason;
 use crate::api::names::ACCESS_CHECKED_ANNOTATION;
 use crate::api::refs::TenantRef;
 use crate::cli::view::{DatabaseView, Target};
+use crate::objects::ACCEPTS_RIGHTS;
 
 /// A request to let the bound Tenant have its first Secret. The binding stays.
 pub(crate) struct EndHold {
     tenant: Option<TenantRef>,
-    hold_id: String,
+    confirmation: String,
 }
 
 impl EndHold {
@@ -32,20 +33,24 @@ impl EndHold {
         if !is_checked {
             return Err(with_cause("it is bound already, and held", current_ready(database.object)));
         }
-        Ok(Self { tenant: database.tenant_ref.clone(), hold_id: database.hold_id().to_owned() })
+        Ok(Self {
+            tenant: database.tenant_ref.clone(),
+            confirmation: [database.hold_id(), ACCEPTS_RIGHTS].concat(),
+        })
     }
 }
 
 impl Plan for EndHold {
     fn effect(&self, objects: &Objects) -> String {
         format!(
-            "this gives {} its Secret. You confirm that the former team has no access, and knows no imported password.",
+            "this gives {} its Secret. You accept the access that the hold names, and confirm that any imported password is \
+             changed.",
             objects.peer_title()
         )
     }
 
     fn patch(&self) -> Value {
-        json!({"metadata": {"annotations": {ACCESS_CHECKED_ANNOTATION: self.hold_id}}})
+        json!({"metadata": {"annotations": {ACCESS_CHECKED_ANNOTATION: self.confirmation}}})
     }
 
     fn observe(&mut self, objects: &Objects) -> Progress {
@@ -53,7 +58,7 @@ impl Plan for EndHold {
         if database.tenant_ref != self.tenant {
             return Progress::Failed("its Tenant was deleted in the meantime".to_owned());
         }
-        if database.access_checked.as_ref() != Some(&self.hold_id) {
+        if database.access_checked.as_ref() != Some(&self.confirmation) {
             return Progress::Missing;
         }
 

@@ -3,10 +3,13 @@
 pub(super) mod drop;
 pub(super) mod end_hold;
 pub(super) mod hand_back;
+#[cfg(test)]
+mod hand_back_tests;
 pub(super) mod objects;
 pub(super) mod password;
 mod proof;
 pub(super) mod reopen;
+mod reopen_checks;
 pub(super) mod request;
 #[cfg(test)]
 mod tests;

@@ -11,7 +11,7 @@ use crate::api::Kind::{self, PostgreSQLDatabase as Database, PostgreSQLTenant as
 use crate::api::postgresql_tenant::requests::Request::{Revoke, Rotate};
 use crate::cli::view::Target;
 
-const RELEASED: &str = "pgdb.status.phase=Released pgt.metadata.uid=new pgt.status=null";
+pub(super) const RELEASED: &str = "pgdb.status.phase=Released pgt.metadata.uid=new pgt.status=null";
 
 /// A bound Tenant and Database after `edits`, such as `pgt.status.phase=Lost`. `pgt.@revoke` is an annotation, and
 /// `pgt.ready` the reason of a False Ready.
@@ -60,7 +60,7 @@ pub(super) fn objects(kind: Kind, edits: &str) -> Objects {
 
 /// Shows a plan the `versions`, which are separated by commas, and checks its last decision.
 #[track_caller]
-fn assert_progress(mut plan: impl Plan, kind: Kind, versions: &str, expected: &str) {
+pub(super) fn assert_progress(mut plan: impl Plan, kind: Kind, versions: &str, expected: &str) {
     let all: Vec<_> = versions.split(',').map(|edits| plan.observe(&objects(kind, edits))).collect();
     assert!(format!("{:?}", all.last().unwrap()).starts_with(expected), "{versions}: {all:?}");
 }
@@ -298,52 +298,6 @@ fn a_reopening_for_a_tenant_is_complete_when_that_tenant_is_bound() {
         let progress = format!("{:?}", plan.observe(&objects(Database, &edits)));
 
         assert!(progress.starts_with(expected), "{edits}: {progress}");
-    }
-}
-
-#[test]
-fn a_hand_back_is_complete_when_the_new_tenant_has_its_secret() {
-    let removed = format!("{RELEASED} pgdb.@hand-back=now, {RELEASED}");
-    let bound = "pgt.metadata.uid=new pgdb.spec.tenantRef.uid=new";
-
-    for (versions, expected) in [
-        (format!("{removed}, {removed}"), "Missing"),
-        (format!("{removed}, {removed}, {removed}"), "Failed"),
-        (format!("{RELEASED} pgt.metadata.uid=third"), "Failed"),
-        (format!("{bound} pgdb.status.handBackPending=true"), "Pending"),
-        (format!("{bound} pgt.status.phase=Bound"), "Pending"),
-        (format!("{bound} pgt.status.databaseRef.uid=backup"), "Pending"),
-        (format!("{RELEASED} pgdb.ready=Conflict"), "Missing"),
-        (format!("{RELEASED} pgdb.@hand-back=now pgdb.ready=Released"), "Pending"),
-        (format!("{removed} pgdb.ready=Conflict"), "Blocked"),
-        (format!("{bound} pgdb.status.handBackPending=true pgdb.ready=Conflict"), "Blocked"),
-        (format!("{bound} pgt.status.phase=Bound pgdb.ready=CredentialRefused"), "Blocked"),
-        (format!("{bound} pgt.status.phase=Pending pgt.ready=Conflict"), "Pending"),
-        (bound.to_owned(), "Complete"),
-        // Fields that this version cannot read.
-        (format!("{bound} pgdb.status.credentialURL=3"), "Complete"),
-        (format!("{bound} pgdb.status.handBackPending=3"), "Pending"),
-        (format!("{bound} pgt.status.conditions=3"), "Pending"),
-    ] {
-        assert_progress(
-            HandBack::plan(&objects(Database, RELEASED), &[]).unwrap(),
-            Database,
-            &versions,
-            expected,
-        );
-    }
-}
-
-#[test]
-fn a_hand_back_promises_a_login_only_if_the_tenant_is_ready() {
-    let bound = "pgt.metadata.uid=new pgdb.spec.tenantRef.uid=new";
-    for (edits, promises) in
-        [("", true), ("pgt.status.phase=Provisioning pgt.ready=DatabaseNotAccessible", false)]
-    {
-        let mut plan = HandBack::plan(&objects(Database, RELEASED), &[]).unwrap();
-        let progress = format!("{:?}", plan.observe(&objects(Database, &format!("{bound} {edits}"))));
-        assert!(progress.starts_with("Complete"), "{progress}");
-        assert_eq!(progress.contains("Pods can log in"), promises, "{progress}");
     }
 }
 

@@ -36,7 +36,7 @@ impl Run<'_> {
         let annotations = json!({
             format!("{GROUP}/reopened"): database["metadata"]["annotations"][format!("{GROUP}/former-uid")],
             format!("{GROUP}/reserved-for"): reserved_for,
-            format!("{GROUP}/access-checked"): is_checked.then(|| &database["spec"]["tenantRef"]["uid"]),
+            format!("{GROUP}/access-checked"): is_checked.then(|| Some(format!("{}/rights", database["spec"]["tenantRef"]["uid"].as_str()?))),
         });
         let edit = json!({"metadata": {"annotations": annotations}, "spec": {"tenantRef": null}});
         lab.patch(DATABASE, &record.database, &edit).unwrap();
