@@ -64,7 +64,7 @@ impl Orders<'_> {
         );
         self.assert_stopped(&reopen.with("shop/orders", "orders"), &before, 2, "the namespace and the name");
         let by_team = Step::new("team", &format!("covenant reopen pgdb/{database} --for shop/orders"));
-        self.assert_stopped(&by_team, &before, 2, "you may not list postgresqltenants");
+        self.assert_stopped(&by_team, &before, 2, "you may not get postgresqldatabases");
         let question = self.people.follow(&Step::new("administrator", "covenant reopen $PGDB --dry-run"));
         assert!(question.contains(&rival), "{question}");
         assert!(question.contains(&self.name()), "{question}");
