@@ -119,7 +119,10 @@ fn silent_server() -> Ready<TenantReason> {
 /// Updates the conditions about access that Covenant has not given, and returns their notes. The conditions stay as they are
 /// until this process has looked for such access.
 fn record_exposure(planner: &Planner<'_>, fields: &mut PostgreSQLTenantStatus) -> Vec<Note> {
-    let Some(exposure) = &planner.evidence.exposure else { return Vec::new() };
+    // A Tenant that waits for its first Secret gets them with that, which saves a write.
+    let exposure =
+        planner.evidence.exposure.as_ref().filter(|_| planner.context.delivery != Delivery::NotYet);
+    let Some(exposure) = exposure else { return Vec::new() };
     let generation = planner.tenant.metadata.generation;
     let mut conditions =
         AccessConditions { conditions: &mut fields.conditions, generation, now: planner.now };
