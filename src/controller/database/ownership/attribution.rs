@@ -155,7 +155,9 @@ impl Ownership {
     /// The Tenant that the database's comment names, if that is not this Database's Tenant and so prevents a take-over.
     pub(crate) fn other_tenant(&self) -> Option<&str> {
         match &self.owner.attribution {
-            Attribution::Undecided(UndecidedReason::ChangedHands { tenant, .. }) => Some(tenant),
+            Attribution::Undecided(UndecidedReason::ChangedHands { tenant, .. }) if !tenant.is_empty() => {
+                Some(tenant)
+            }
             _ => None,
         }
     }

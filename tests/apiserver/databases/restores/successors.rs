@@ -83,6 +83,26 @@ fn a_hand_back_after_a_change_of_hands_waits_for_former_uid() {
     assert!(!world.logs_in(&former));
 }
 
+#[test]
+#[ignore = "slow"]
+fn a_comment_that_is_too_long_to_read_neither_stops_a_successor_nor_hides_it() {
+    let world = World::new("long-comment");
+    let former = world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    world.lab.set_reclaim_policy(&database, "Retain");
+    world.sql_as(&former, &format!("COMMENT ON DATABASE shop IS '{}'", "x".repeat(70_000)));
+    let older = back_up(&world);
+
+    world.release("shop");
+    inherit(&world, &database, "next", &claim(&database));
+    world.lab.until_reason(TENANT, "next", "Ready");
+
+    replace_cluster(&world, &older, Statuses::Lost);
+    hand_back(&world, &["shop"]);
+    world.until_message(DATABASE, &database, "a comment over 64 KiB hides");
+    world.lab.until_reason(DATABASE, &database, "Conflict");
+}
+
 /// The comment is stored in the encoding of the database in which it was written, so it need not be valid UTF-8.
 #[test]
 #[ignore = "slow"]

@@ -16,7 +16,7 @@ impl Worker<'_> {
     /// Writes `record` into the database's comment, and then into the stored credential, which allows the first Secret.
     pub(super) async fn record_tenant(
         &self,
-        connection: &mut Connection<'_>,
+        connection: &Connection<'_>,
         state: &mut RunState,
         ownership: &Ownership,
         record: LastTenant,
@@ -70,28 +70,20 @@ impl Worker<'_> {
         }
     }
 
-    /// Writes the name of `tenant` into the database's comment, and checks that it is there. The comment outlasts the cluster,
-    /// and keeps an older backup from giving the database back to a previous Tenant.
+    /// Writes the name of `tenant` into the database's comment, unless that is too long to read. The comment outlasts the
+    /// cluster, and keeps an older backup from giving the database back to a previous Tenant.
     async fn write_tenant_line(
         &self,
-        connection: &mut Connection<'_>,
+        connection: &Connection<'_>,
         ownership: &Ownership,
         tenant: &str,
     ) -> Result<(), Stop> {
         let name = &self.database.database;
         let found = ownership.database.ours().ok_or(Stop::Outdated)?;
-        if found.tenant.as_deref() == Some(tenant) {
+        if found.tenant.as_deref().is_some_and(|recorded| recorded == tenant || recorded.is_empty()) {
             return Ok(());
         }
         connection.session().ok_or(Stop::Outdated)?.record_tenant(name, found, tenant).await?;
-
-        let recorded = self.read_catalog(connection).await?.database.and_then(|found| found.tenant);
-        if recorded.as_deref() != Some(tenant) {
-            let message = format!(
-                "cannot record the tenant in the comment on database {name:?}: shorten that comment to less than 60 KiB"
-            );
-            return Err(Stop::Failed(DatabaseReason::Provisioning, message));
-        }
 
         self.report_change(
             ChangeKind::TenantRecorded,
