@@ -79,15 +79,16 @@ fn a_grant_follows_its_guest() {
         delete_with_secret(world, "reports");
         until_ended(world, "reports", &former);
         lab.until_reason(DATABASE, &database, "Released");
-        harness::world::restores::inherit(world, &database, "reports", &spec);
-        until_state(world, "reports", "Waiting", "RevocationRequired");
-        let advice = world.until_message(TENANT, "reports", "former team");
-        assert_locked_out(world, &world.secret("reports"));
+        set_grants(world, &[("heir", "ReadOnly")]);
+        harness::world::restores::inherit(world, &database, "heir", &spec);
+        until_state(world, "heir", "Waiting", "RevocationRequired");
+        let advice = world.until_message(TENANT, "heir", "former team");
+        assert_locked_out(world, &world.secret("heir"));
         lab.follow(&advice, "revoke");
-        assert!(may_run(world, &until_admitted(world, "reports"), READ));
+        assert!(may_run(world, &until_admitted(world, "heir"), READ));
         assert!(!world.logs_in(&former));
 
-        lab.until_gone(DATABASE, &world.drop_tenant("reports"));
+        lab.until_gone(DATABASE, &world.drop_tenant("heir"));
         assert_eq!(world.databases_and_roles("reports"), (0, 0));
     });
 }
