@@ -39,7 +39,7 @@ fn a_former_leader_applies_no_setting() {
 
     // The owner may install the first extension. Only the admin role can try the second, and only in a new database.
     succession.assert_former_leader_refuses(|| {
-        world.patch_spec(TENANT, "shop", &json!({"extensions": ["citext"]}))
+        world.patch_spec(TENANT, "shop", &json!({"extensions": ["citext"]}));
     });
     let mut spec = new_database();
     spec["extensions"] = json!(["dblink"]);
