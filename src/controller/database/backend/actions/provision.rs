@@ -68,6 +68,7 @@ impl Worker<'_> {
                 if let Some(tenant) = self.database.tenant_name()
                     && stored.is_some_and(|stored| stored.credential.rotation.names(&tenant))
                     && let Some(found) = ownership.database.ours()
+                    && found.needs_line_for(&tenant)
                 {
                     session.record_tenant(name, found, &tenant).await?;
                 }

@@ -80,7 +80,7 @@ impl Worker<'_> {
     ) -> Result<(), Stop> {
         let name = &self.database.database;
         let found = ownership.database.ours().ok_or(Stop::Outdated)?;
-        if found.tenant.as_deref().is_some_and(|recorded| recorded == tenant || recorded.is_empty()) {
+        if !found.needs_line_for(tenant) {
             return Ok(());
         }
         connection.session().ok_or(Stop::Outdated)?.record_tenant(name, found, tenant).await?;

@@ -120,9 +120,11 @@ fn silent_server() -> Ready<TenantReason> {
 /// until this process has looked for such access.
 fn record_exposure(planner: &Planner<'_>, fields: &mut PostgreSQLTenantStatus) -> Vec<Note> {
     // A Tenant that waits for its first Secret gets them with that, which saves a write.
-    let exposure =
-        planner.evidence.exposure.as_ref().filter(|_| planner.context.delivery != Delivery::NotYet);
-    let Some(exposure) = exposure else { return Vec::new() };
+    if planner.context.delivery == Delivery::NotYet {
+        return Vec::new();
+    }
+    let Some(exposure) = &planner.evidence.exposure else { return Vec::new() };
+
     let generation = planner.tenant.metadata.generation;
     let mut conditions =
         AccessConditions { conditions: &mut fields.conditions, generation, now: planner.now };
