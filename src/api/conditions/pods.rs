@@ -34,7 +34,7 @@ closed_words! {
         /// False: some Pods started before the Secret changed, or lack variables that the contract injects. Covenant will
         /// not restart them.
         PodsOutdated => "restart the workload",
-        /// False: the outdated Pods are being replaced.
+        /// False: the outdated Pods are being replaced, or no new Pod has stayed ready for long enough yet.
         RestartRunning => "wait for the rollout",
         /// False: Covenant will restart the workload. The message says what the restart is waiting for.
         RestartPending => "wait: Covenant will restart the workload",

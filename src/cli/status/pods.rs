@@ -2,15 +2,16 @@
 //! restart, which is also true of Pods that crash, that still have the old files, or that belong to a Job.
 
 use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::PodStatus;
+use serde::Deserialize as _;
 use serde_json::{Value, json};
 
 use crate::api::raw;
 use crate::api::secret_contract::effective::EffectiveWorkload;
 use crate::cli::json::{is_deleting, name_of, text_at};
 use crate::rules::facts::{Via, WorkloadFacts};
+use crate::rules::proof::{READY_FOR, ready_since};
 
-/// A Pod without a probe is ready as soon as it starts, so it must have time to crash.
-const READY_FOR: SignedDuration = SignedDuration::from_secs(20);
 /// How long a kubelet with default settings may take to refresh the files of a Secret.
 const REFRESH: SignedDuration = SignedDuration::from_mins(2);
 
@@ -48,8 +49,9 @@ impl Survey {
 
         if !is_deleting(pod) && is_run_for(pod, workload) {
             self.has_pod = true;
+            let status = PodStatus::deserialize(&pod["status"]).unwrap_or_default();
             self.has_stayed_ready |=
-                ready_since(pod).is_some_and(|since| now.duration_since(since) >= READY_FOR);
+                ready_since(&status).is_some_and(|since| now.duration_since(since) >= READY_FOR);
         }
 
         let is_recent = |changed| now.duration_since(changed) < REFRESH && created(pod) <= changed;
@@ -107,17 +109,6 @@ pub(super) fn owners(object: &Value) -> impl Iterator<Item = (&str, &str)> {
 fn is_run_for(pod: &Value, workload: &EffectiveWorkload<'_>) -> bool {
     pod.pointer("/metadata/labels/rollouts-pod-template-hash").is_some()
         || owners(pod).any(|(kind, name)| workload.owns_pods_through(kind, name))
-}
-
-/// Since when the Pod has been ready without a crash. A container can be back before its kubelet has reported it as unready.
-fn ready_since(pod: &Value) -> Option<Timestamp> {
-    let items = |list| raw::items(pod.get("status"), list).map(|item| item.value);
-    let ready =
-        items("conditions").find(|it| text_at(it, "/type") == "Ready" && text_at(it, "/status") == "True")?;
-    let containers = items("containerStatuses").chain(items("initContainerStatuses"));
-    let restarted = containers.filter(|container| raw::integer(Some(container), "restartCount") > Some(0));
-    let restarts = restarted.filter_map(|container| time_at(container, "/state/running/startedAt"));
-    Some(restarts.fold(time_at(ready, "/lastTransitionTime")?, Timestamp::max))
 }
 
 fn has_ended(pod: &Value) -> bool {

@@ -6,6 +6,7 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
+use futures::channel::mpsc::UnboundedSender;
 use futures::stream::{self, BoxStream};
 use futures::{Stream, StreamExt as _};
 use kube::api::DynamicObject;
@@ -17,6 +18,7 @@ use super::reconcile::Contracts;
 use super::references::{
     CONTRACT, EXTERNAL_SECRET, POLICY, POLICY_BINDING, References, Referent, SECRET, WEBHOOK_CONFIGURATION,
 };
+use super::restart::execute::leftovers::Leftover;
 use crate::api::{Kind, names};
 use crate::cluster::watch;
 use crate::controller::runtime::engine::Trigger;
@@ -151,17 +153,32 @@ pub(crate) fn admission(client: &Client, references: &Arc<References>) -> BoxStr
     stream::select_all(watches).map(|contract| (contract, Priority::Urgent)).boxed()
 }
 
-/// Watches a built-in kind, such as Secrets, and yields the contracts that refer to a changed object.
+/// Watches a built-in kind, such as Secrets, and yields the contracts that refer to a changed object. Sends each changed workload
+/// that has Covenant's `minReadySeconds` to `leftovers`.
 pub(crate) fn built_in(
     watched: Watched,
     client: &Client,
     namespace: Option<&str>,
     check: Check,
     references: Arc<References>,
+    leftovers: Option<UnboundedSender<Leftover>>,
 ) -> BoxStream<'static, Trigger> {
     let api = watched.api(client, "v1", namespace);
-    let events = watch::events(api, watcher::Config::default(), watched.plural, check);
+    let events =
+        watch::events(api, watcher::Config::default(), watched.plural, check).inspect(move |event| {
+            if let (Event::Apply(object) | Event::InitApply(object), Some(leftovers)) = (event, &leftovers)
+                && has_covenants_min_ready(object)
+            {
+                // Ignore a send error, which only happens during shutdown.
+                let _ = leftovers.unbounded_send((watched.kind, key(object)));
+            }
+        });
     triggers(watched, events, references).boxed()
+}
+
+fn has_covenants_min_ready(object: &Metadata) -> bool {
+    let own = object.managed_fields().iter().filter(|it| it.manager.as_deref() == Some(names::CONTROLLER));
+    own.filter_map(|it| it.fields_v1.as_ref()).any(|it| it.0.pointer("/f:spec/f:minReadySeconds").is_some())
 }
 
 /// Watches CronJobs and Jobs, and yields the contracts that refer to a changed one.
@@ -176,7 +193,7 @@ pub(crate) fn batch(
     let watches = Watched::BATCH.map(|watched| {
         let check = Checks::new().register(watched.plural, "not listed yet");
         // This does not start the watch yet: a stream sends no request until it is polled.
-        let changes = built_in(watched, client, namespace, check, references.clone());
+        let changes = built_in(watched, client, namespace, check, references.clone(), None);
         let references = references.clone();
         let start = async move {
             references.until_referenced(watched.kind).await;

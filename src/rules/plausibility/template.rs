@@ -23,16 +23,20 @@ const WITHOUT_VERB: [&str; 4] = ["(EXTRA ", "(NOVERB)", "(BADWIDTH)", "(BADPREC)
 /// count only as the whole password of a URL.
 const MISSING_PASSWORDS: [&str; 4] = ["<nil>", "%3Cnil%3E", "%3Cno+value%3E", "%3Cno%20value%3E"];
 
-/// Whether the text has `<no value>` or an error of `printf` such as `%!s(float64=5432)`, or is a URL whose password was
-/// missing.
+/// Whether the text has `<no value>` or an error of `printf` such as `%!s(float64=5432)`, is a URL whose password was
+/// missing, or is a whole map as Go prints it.
 ///
 /// A script or a template may mention these texts, and a file may have one in a setting that nothing reads. So several lines,
 /// or a line with `{{`, are not reported.
 pub(super) fn has_error(text: &str) -> bool {
     let is_missing = |(_, password)| MISSING_PASSWORDS.contains(&password);
     let lacks_password = || url::has_scheme(text) && url::user_info(text).is_some_and(is_missing);
+    let is_map = text.starts_with("map[") && text.ends_with(']');
     !text.contains('\n')
-        && (text.contains("<no value>") || text.split('%').skip(1).any(is_printf_error) || lacks_password())
+        && (is_map
+            || text.contains("<no value>")
+            || text.split('%').skip(1).any(is_printf_error)
+            || lacks_password())
         && !text.contains("{{")
 }
 

@@ -10,15 +10,16 @@ mod immutable;
 mod keys;
 mod late_secret;
 mod managed;
+mod min_ready;
 mod mistakes;
 mod model;
 mod nightly;
 mod order;
+mod proof;
 mod required;
 mod several;
 mod status;
 mod undo;
-mod unprobed;
 mod unwell;
 mod warnings;
 
@@ -96,7 +97,17 @@ impl Application {
 
     /// Waits for a pending Pod and patches its status to "running since `time`", as a kubelet would.
     fn start_pod(&self, time: &str) {
-        let status = json!({"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}],
+        self.start_pod_with(time, LONG_AGO);
+    }
+
+    /// Starts a Pod that is ready, but never for long enough, like one that keeps crashing.
+    fn start_unsteady_pod(&self) {
+        self.start_pod_with(FUTURE, FUTURE);
+    }
+
+    fn start_pod_with(&self, time: &str, ready_since: &str) {
+        let ready = json!({"type": "Ready", "status": "True", "lastTransitionTime": ready_since});
+        let status = json!({"status": {"phase": "Running", "conditions": [ready],
             "containerStatuses": [{"name": "web", "state": {"running": {"startedAt": time}}}]}});
         let pod = self.until_pending_pod();
         let name = format!("{}/status", pod["metadata"]["name"].as_str().unwrap());

@@ -84,7 +84,7 @@ fn a_secret_that_cannot_be_read_for_now_delays_the_restarts_except_after_a_revoc
 
 #[test]
 #[ignore = "slow"]
-fn a_secret_that_is_forbidden_or_that_pods_can_start_without_neither_blocks_nor_delays() {
+fn a_secret_that_is_forbidden_or_optional_blocks_nothing_but_a_csi_volume_excuses_no_missing_one() {
     let app = Application::restartable();
     let (proxy, _controller) = app.start_controller_behind_proxy();
     proxy.on_reads(usize::MAX, Fault::Answer(403), |read| read.resource() == ["secrets", "forbidden"]);
@@ -104,5 +104,6 @@ fn a_secret_that_is_forbidden_or_that_pods_can_start_without_neither_blocks_nor_
     let store = json!({"name": "store", "csi": {"driver": "secrets-store.csi.k8s.io"}});
     roll_out(&app, &json!({"containers": [mounting], "volumes": [store]}));
     app.set_key("password", "third");
-    app.finish_restart(5);
+    assert_eq!(app.until_message("without Secret \"synced\"")["reason"], "RestartBlocked");
+    assert_eq!(app.generation(), 4);
 }

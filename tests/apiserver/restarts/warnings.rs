@@ -1,4 +1,4 @@
-//! Tests the restarts that run although their contract is not Ready, and the warning about a workload without a probe.
+//! Tests the restarts that run although their contract is not Ready, and the warning about `minReadySeconds: 0`.
 
 use covenant::pki::{Authority, LeafRequest};
 use covenant::process::clock;
@@ -47,8 +47,8 @@ fn an_old_violation_blocks_the_restart_for_a_change_but_not_for_a_revocation() {
 
 #[test]
 #[ignore = "slow"]
-fn status_notes_a_workload_without_a_probe_and_with_min_ready_seconds_0_before_any_change() {
-    const NOTE: &str = "Note: Deployment \"web\" has no readiness probe";
+fn status_notes_a_workload_with_min_ready_seconds_0_before_any_change() {
+    const NOTE: &str = "can replace all Pods of Deployment \"web\" before they crash";
     let app = Application::restartable();
     app.kubectl("rollout restart deployment/web").success();
     app.start_pod(FUTURE);

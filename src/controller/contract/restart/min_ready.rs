@@ -1,38 +1,19 @@
-//! Decides when a restart sets a workload's `minReadySeconds`, and when the field is removed again.
+//! Decides when a restart sets a workload's `minReadySeconds`, and when the field is removed before the rollout is complete.
 //!
-//! Without a probe, a Pod is available as soon as it runs, so a rollout would replace all Pods before the first one crashes. With
-//! the field, Kubernetes waits. Nothing about it is stored: the workload's `managedFields` tell every contract whose it is.
+//! Without the field, a Pod is available as soon as it is ready, so a rollout would replace all Pods before the first one crashes.
+//! Nothing about it is stored: the workload's `managedFields` tell every contract whose it is.
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::after;
-use super::count;
 use super::plan::Entry;
-use crate::api::secret_contract::effective::EffectiveWorkload;
-use crate::api::secret_contract::{Content, EffectiveContract};
-use crate::rules::facts::{MinReady, Rollout, WorkloadFacts};
+use super::{after, proof};
+use crate::api::secret_contract::Content;
+use crate::rules::facts::{MinReady, Rollout};
 
-/// The highest value that the admission policy `covenant-restarts` admits.
-const MOST_SECONDS: i64 = 20;
-
-/// The value that an ordinary restart sets. `None` if the workload has the field already, or does not need it.
-pub(super) fn to_set(
-    contract: &EffectiveContract<'_>,
-    reference: &EffectiveWorkload<'_>,
-    workload: &WorkloadFacts,
-    delay: SignedDuration,
-) -> Option<i64> {
-    let WorkloadFacts { pod, rollout, protection, .. } = workload;
-    // The probe of one container says nothing about another.
-    let is_probed = |name: &&str| protection.covers(&[name], reference.include_init_containers);
-    if rollout.min_ready != MinReady::Unset || count::holders(contract, reference, pod).iter().all(is_probed)
-    {
-        return None;
-    }
-
-    // The API server refuses a value that reaches the progress deadline.
-    let below_deadline = rollout.progress_deadline.map_or(MOST_SECONDS, |seconds| seconds.saturating_sub(1));
-    Some(delay.as_secs().min(MOST_SECONDS).min(below_deadline)).filter(|seconds| *seconds > 0)
+/// The value that an ordinary restart sets. `None` if the workload has the field already.
+pub(super) fn to_set(rollout: &Rollout, delay: SignedDuration) -> Option<i64> {
+    let seconds = proof::duration(rollout, delay).as_secs();
+    (rollout.min_ready == MinReady::Unset && seconds > 0).then_some(seconds)
 }
 
 /// Whether the workload has a `minReadySeconds` that a restart has set.
@@ -51,7 +32,9 @@ pub(super) fn is_spent(entry: &Entry<'_>, content: &Content, now: Timestamp) -> 
     let revocation = content.last_revocation();
     let is_revoked = rollout.restarted_for == revocation
         && workload.count.as_ref().is_ok_and(|count| count.lacks(revocation));
-    if rollout.is_complete || is_revoked {
+
+    // The field would keep a repairing release from the crashing Pod, and protects no other.
+    if is_revoked || (pods.is_superseded(rollout) && !pods.has_serving_pod) {
         return true;
     }
 

@@ -4,7 +4,7 @@
 //!
 //! 1. A restart holds them until it finishes. A stuck one lets them go once a new Pod has proven the content.
 //!    One that was undone holds them until the workload runs with that content after all.
-//! 2. Someone else's rollout holds them until its progress deadline, or for an hour if it has left the workload down.
+//! 2. Someone else's rollout holds them until its progress deadline, or for an hour while its Pods do not stay ready.
 //! 3. After a revocation, a workload waits only for an earlier running restart that has no ready Pod yet.
 //! 4. A restart that cannot begin holds them too, so that a temporary error cannot change the order. That includes
 //!    a workload whose new Pods could not start.
@@ -12,17 +12,13 @@
 //!
 //! A workload holds back earlier ones only while its restart is running.
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 
 use super::plan::{Entry, Workload};
-use super::{after, min_ready, progress};
+use super::proof::LONGEST_DOUBT;
+use super::{after, progress};
 use crate::api::secret_contract::{Content, RestartState};
 use crate::rules::facts::Rollout;
-
-/// How long failing Pods that someone else has created hold back later workloads. They may fail for a reason of their own.
-const LONGEST_DOUBT: SignedDuration = SignedDuration::from_hours(1);
-/// A change is dated up to this long after its write, so the Pods of a release that came with it can seem older than it.
-const DATING_DELAY: SignedDuration = SignedDuration::from_mins(1);
 
 /// Why a workload holds back another.
 #[derive(Clone, Copy, Debug)]
@@ -127,6 +123,7 @@ impl<'a> Order<'a> {
     pub(super) fn may_restart_by_hand(&self, index: usize) -> bool {
         let is_finished = |Entry { workload, .. }: &Entry<'_>| {
             workload.count.as_ref().is_ok_and(|count| count.outdated == 0)
+                && workload.unproven_since.is_none()
                 && workload.rollout.is_some_and(|rollout| rollout.is_complete)
         };
         self.entries.iter().take(index).all(is_finished) && self.later_restart(index).is_none()
@@ -182,7 +179,7 @@ impl<'a> Order<'a> {
             let end = after(restart.progress_time, progress::PROGRESS_DEADLINE);
             return (self.now < end).then_some(Hold::EarlierRestart(Some(end)));
         };
-        if pods.has_ready_pod_of_restart(rollout) { None } else { Some(Hold::EarlierRestart(None)) }
+        pods.restart_ready_since(rollout).is_none().then_some(Hold::EarlierRestart(None))
     }
 
     fn restart_hold(&self, earlier: &Entry<'_>) -> Option<Hold> {
@@ -199,17 +196,18 @@ impl<'a> Order<'a> {
             return Some(Hold::Undone);
         }
 
-        // Each of these signs can be stale, so the workload itself must show that the rollout is not over. An undo that has no
-        // old Pod to return to only creates more Pods with the new content.
-        let is_trying = incomplete_rollout(workload).is_some_and(|rollout| {
-            workload.is_restarted_by_peer
-                || min_ready::is_set(rollout)
-                || (undone.is_some() && undone == self.content.changed_time)
+        // Both signs can be stale, so the workload itself must show that the rollout is not over. An undo that has no old Pod
+        // to return to only creates more Pods with the new content.
+        let is_over = workload.rollout.is_none_or(|rollout| {
+            rollout.is_complete && earlier.has_proven(rollout.restarted_for.unwrap_or_default(), self.now)
         });
+        let is_undone = undone.is_some() && undone == self.content.changed_time;
+        let is_trying = (workload.is_restarted_by_peer && !is_over)
+            || (is_undone && incomplete_rollout(workload).is_some());
         if !workload.has_unfinished_restart() && !is_trying {
             return None;
         }
-        match proof_time(earlier) {
+        match long_proof_time(earlier) {
             Some(proven) if proven <= self.now => None,
             end => Some(Hold::EarlierRestart(end)),
         }
@@ -218,13 +216,14 @@ impl<'a> Order<'a> {
     /// Someone else's rollout is trying the new content, as a restart would.
     fn release_hold(&self, earlier: &Entry<'_>, later: &Workload<'_>) -> Option<Hold> {
         let Entry { workload, pods, .. } = earlier;
-        let rollout = incomplete_rollout(workload)?;
-        let changed = later.waiting_since?;
+        let (rollout, changed) = (workload.rollout?, later.waiting_since?);
 
+        let count = workload.count.as_ref().ok()?;
+        let is_unproven = workload.unproven_since.is_some_and(|since| !count.lacks(Some(since)));
         // A workload that was down before the change says nothing about it.
-        let has_old_pod = pods.first_created.is_some_and(|created| after(created, DATING_DELAY) < changed);
+        let has_gone_down = !rollout.is_complete && pods.is_down() && !pods.has_pod_before(changed);
         let wants_restart = true;
-        let end = if pods.is_down() && !has_old_pod {
+        let end = if is_unproven || has_gone_down {
             let from = later.unblocked_since(changed);
             if pods.has_started { after(from, LONGEST_DOUBT) } else { progress::deadline(rollout, from) }
         } else if workload.why_blocked(self.content, rollout, wants_restart).is_none() {
@@ -241,9 +240,9 @@ fn incomplete_rollout<'a>(workload: &Workload<'a>) -> Option<&'a Rollout> {
     workload.rollout.filter(|rollout| !rollout.is_complete)
 }
 
-/// When an unfinished restart has proven the content: one of its Pods has stayed ready, and no Pod was created, for a progress
-/// deadline. A crashing Pod without a probe is ready at times, but not for that long.
-fn proof_time(Entry { workload, pods, .. }: &Entry<'_>) -> Option<Timestamp> {
+/// When a restart that cannot finish has proven the content: one of its Pods has stayed ready, and no Pod was created, for a
+/// progress deadline.
+fn long_proof_time(Entry { workload, pods, .. }: &Entry<'_>) -> Option<Timestamp> {
     let rollout = incomplete_rollout(workload)?;
     let ready_since = pods.restart_ready_since(rollout)?;
     Some(progress::deadline(rollout, ready_since.max(pods.last_created?)))

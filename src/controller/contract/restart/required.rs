@@ -17,16 +17,8 @@ use crate::rules::text;
 /// The keys that new Pods need, by Secret. A Secret without keys only has to exist.
 pub(super) type Required<'a> = BTreeMap<&'a str, BTreeSet<&'a str>>;
 
-/// What a read of a required Secret has shown. It has no value.
-#[derive(Debug)]
-pub(super) struct Existing {
-    pub(super) keys: BTreeSet<String>,
-    /// Whether the Secrets Store CSI driver has created it.
-    pub(super) is_from_volume: bool,
-}
-
-/// The reads of one reconcile, by the name of the Secret.
-pub(super) type Reads<'a> = BTreeMap<&'a str, Lookup<Existing>>;
+/// The keys of the Secrets that one reconcile has read, by the name of the Secret.
+pub(super) type Reads<'a> = BTreeMap<&'a str, Lookup<BTreeSet<String>>>;
 
 impl<'a> Observation<'a> {
     /// What the new Pods of a workload need besides the contract's Secret. It is empty unless a restart may follow or be
@@ -65,26 +57,25 @@ impl<'a> Observation<'a> {
         required: &Required<'_>,
         reads: &Reads<'_>,
     ) {
-        let may_create = self.workload(reference.index).is_some_and(|facts| facts.pod.may_create_secrets);
         let mut causes = Vec::new();
         for (name, keys) in required {
             let secret = format!("Secret {}", quote_bounded(name));
             match reads.get(name) {
-                Some(Lookup::Found(found)) if !(may_create && found.is_from_volume) => {
+                Some(Lookup::Found(found)) => {
                     let missing: Vec<&str> =
-                        keys.iter().copied().filter(|key| !found.keys.contains(*key)).collect();
+                        keys.iter().copied().filter(|key| !found.contains(*key)).collect();
                     if !missing.is_empty() {
                         let missing = text::listed(missing.into_iter(), KEYS_IN_MESSAGE);
                         causes.push(format!("without {missing}: correct {secret}"));
                     }
                 }
-                Some(Lookup::Absent) if !may_create => causes.push(format!("without {secret}: create it")),
-                Some(read) if !may_create => {
+                Some(Lookup::Absent) => causes.push(format!("without {secret}: create it")),
+                Some(read) => {
                     if let Some(failure) = temporary_failure(read) {
                         workload.unread_secret.get_or_insert_with(|| format!("{secret}: {failure}"));
                     }
                 }
-                _ => {}
+                None => {}
             }
         }
 

@@ -6,9 +6,12 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::{Pod, after};
 use crate::rules::facts::Rollout;
+use crate::rules::proof;
 
 /// How long after the end of its grace period a terminating Pod is overdue.
 const OVERDUE: SignedDuration = SignedDuration::from_mins(1);
+/// A change is dated up to this long after its write, so the Pods of a release that came with it can seem older than it.
+const DATING_DELAY: SignedDuration = SignedDuration::from_mins(1);
 
 /// A Pod that is being deleted.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -21,12 +24,21 @@ pub(crate) struct Terminating {
 /// The default means that the Pods were not listed, and is evidence of nothing. A terminating Pod counts only for the two
 /// fields that say so.
 #[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent of each other")]
 pub(crate) struct Evidence {
     /// How many Pods are ready. `None` if the Pods were not listed.
     ready: Option<usize>,
+    /// The earliest time since which a Pod has been ready.
+    ready_since: Option<Timestamp>,
+    /// How long a Pod must stay ready for the proof.
+    pub(crate) ready_for: SignedDuration,
+    /// Whether a Pod is ready, and does not count as `crashed`.
+    pub(crate) has_serving_pod: bool,
+    /// The name of a Pod that is not outdated, has crashed, and has not stayed ready since.
+    pub(crate) crashed: Option<String>,
     /// Whether a container has run.
     pub(crate) has_started: bool,
-    pub(crate) first_created: Option<Timestamp>,
+    first_created: Option<Timestamp>,
     pub(crate) last_created: Option<Timestamp>,
     /// The template of the Pod that was created last.
     last_revision: Option<String>,
@@ -35,9 +47,7 @@ pub(crate) struct Evidence {
     has_running_outdated_pod: bool,
     /// The restart annotation that the workload had when the Pods were listed.
     restarted_for: Option<Timestamp>,
-    /// Whether a Pod of that restart is ready with the current content.
-    has_ready_pod_of_restart: bool,
-    /// The earliest time since which such a Pod has been ready.
+    /// The earliest time since which a Pod of that restart has been ready with the current content.
     restart_ready_since: Option<Timestamp>,
     /// The terminating Pod that is overdue first.
     pub(crate) terminating: Option<Terminating>,
@@ -54,11 +64,11 @@ impl Terminating {
 
 impl Evidence {
     /// The evidence of an empty list of Pods, to which [`Self::add`] adds each.
-    pub(crate) fn without_pods(rollout: &Rollout) -> Self {
-        Self { ready: Some(0), restarted_for: rollout.restarted_for, ..Self::default() }
+    pub(crate) fn without_pods(rollout: &Rollout, ready_for: SignedDuration) -> Self {
+        Self { ready: Some(0), ready_for, restarted_for: rollout.restarted_for, ..Self::default() }
     }
 
-    pub(crate) fn add(&mut self, pod: &Pod, is_outdated: bool) {
+    pub(crate) fn add(&mut self, pod: &Pod, is_outdated: bool, now: Timestamp) {
         let Pod { metadata, status, .. } = pod;
         if pod.has_ended() {
             return;
@@ -91,15 +101,41 @@ impl Evidence {
         self.has_started |= status.phase.as_deref() == Some("Running")
             || init_containers.any(|it| it.restart_count > 0 || pod.started(&it.name).is_some());
 
-        let mut conditions = status.conditions.iter().flatten();
-        let Some(ready) = conditions.find(|it| it.type_ == "Ready" && it.status == "True") else { return };
-        *self.ready.get_or_insert(0) += 1;
-        if !is_outdated && pod.restarted_for() == self.restarted_for {
-            self.has_ready_pod_of_restart = true;
-            if let Some(since) = &ready.last_transition_time {
-                keep_least(&mut self.restart_ready_since, since.0);
-            }
+        let mut containers =
+            status.container_statuses.iter().chain(&status.init_container_statuses).flatten();
+        let since = proof::ready_since(status);
+        let is_steady = since.is_some_and(|since| after(since, self.ready_for) <= now);
+        let has_crashed =
+            !is_outdated && !is_steady && containers.any(|container| container.restart_count > 0);
+        if has_crashed {
+            keep_least(&mut self.crashed, metadata.name.clone());
         }
+
+        let Some(since) = since else { return };
+        *self.ready.get_or_insert(0) += 1;
+        self.has_serving_pod |= !has_crashed;
+        keep_least(&mut self.ready_since, since);
+        if !is_outdated && pod.restarted_for() == self.restarted_for {
+            keep_least(&mut self.restart_ready_since, since);
+        }
+    }
+
+    /// When a Pod will have stayed ready for long enough, unless it crashes.
+    pub(crate) fn proof_time(&self) -> Option<Timestamp> {
+        Some(after(self.ready_since?, self.ready_for))
+    }
+
+    /// Whether a Pod is older than any release that can have come with the change at `time`.
+    pub(crate) fn has_pod_before(&self, time: Timestamp) -> bool {
+        self.first_created.is_some_and(|created| after(created, DATING_DELAY) < time)
+    }
+
+    /// Whether someone has changed a StatefulSet's template since its last restart created a Pod. The other kinds replace a
+    /// Pod that never becomes available, but a StatefulSet waits for it.
+    pub(crate) fn is_superseded(&self, rollout: &Rollout) -> bool {
+        rollout.revision.is_some()
+            && rollout.revision != self.last_revision
+            && self.last_created > rollout.restarted_for
     }
 
     /// Whether the Pods were listed, and none is ready.
@@ -112,14 +148,10 @@ impl Evidence {
         !self.outdated_revisions.is_empty() && !self.has_running_outdated_pod
     }
 
-    /// Whether a Pod of the workload's last restart is ready with the current content. The list may be older than that restart.
-    pub(crate) fn has_ready_pod_of_restart(&self, rollout: &Rollout) -> bool {
-        self.has_ready_pod_of_restart && self.restarted_for == rollout.restarted_for
-    }
-
-    /// The earliest time since which such a Pod has been ready.
+    /// Since when a Pod of the workload's last restart has been ready with the current content. The list may be older than that
+    /// restart.
     pub(crate) fn restart_ready_since(&self, rollout: &Rollout) -> Option<Timestamp> {
-        if self.has_ready_pod_of_restart(rollout) { self.restart_ready_since } else { None }
+        self.restart_ready_since.filter(|_| self.restarted_for == rollout.restarted_for)
     }
 
     /// When the rollout last created a Pod, if it is going to replace every outdated one.

@@ -10,7 +10,7 @@ use std::time::Instant;
 use parking_lot::Mutex;
 
 use super::Waker;
-use crate::api::secret_contract::{Block, RestartState, WorkloadStatus};
+use crate::api::secret_contract::{Block, WorkloadStatus};
 use crate::controller::contract::references::{References, Referent};
 use crate::objects::ObjectName;
 
@@ -110,17 +110,12 @@ impl Peers {
 
     /// Stores the unfinished restarts of a contract.
     pub(crate) fn publish_restarts(&self, contract: &ObjectName, workloads: &[WorkloadStatus]) {
-        let with_state = |selected: fn(RestartState) -> bool| -> Vec<Referent> {
-            let found = workloads.iter().filter(|it| it.restart.is_some_and(|it| selected(it.state)));
-            found.map(|workload| Referent::new(&workload.kind, &workload.name)).collect()
-        };
-        let unfinished = with_state(RestartState::is_unfinished);
+        let unfinished = workloads.iter().filter(|it| it.restart.is_some_and(|it| it.state.is_unfinished()));
+        let unfinished: Vec<_> = unfinished.map(|it| Referent::new(&it.kind, &it.name)).collect();
 
         let mut state = self.state.lock();
         for workload in state.restarts.remove(contract).unwrap_or_default() {
-            // The peers learn of a finished rollout from the workload itself.
-            let is_done = with_state(|state| state == RestartState::Done).contains(&workload);
-            if !is_done && !unfinished.contains(&workload) {
+            if !unfinished.contains(&workload) {
                 self.of(contract, &workload).into_iter().for_each(|peer| self.wake(peer));
             }
         }
@@ -220,7 +215,7 @@ mod tests {
     use futures::{FutureExt as _, StreamExt as _};
 
     use super::*;
-    use crate::api::secret_contract::Restart;
+    use crate::api::secret_contract::{Restart, RestartState};
 
     #[test]
     fn a_restart_waits_for_a_fresh_evaluation_of_each_peer() {

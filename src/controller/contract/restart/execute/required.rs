@@ -1,25 +1,15 @@
 //! Reads the other Secrets that the new Pods of a workload need, and keeps only the names of their keys.
 
-use std::collections::BTreeMap;
-
 use futures::stream::{self, StreamExt as _};
-use serde::Deserialize;
 
 use super::Pods;
-use crate::cluster::stored_secret::{self, StoredSecret};
+use crate::cluster::stored_secret;
 use crate::controller::contract::references::{References, Referent, SECRET};
-use crate::controller::contract::restart::required::{Existing, Reads, Required};
+use crate::controller::contract::restart::required::{Reads, Required};
 use crate::objects::ObjectName;
 
 /// How many Secrets are read at a time, which bounds how many are in memory.
 const AT_ONCE: usize = 4;
-/// The label of the Secrets that the Secrets Store CSI driver creates.
-const FROM_VOLUME: &str = "secrets-store.csi.k8s.io/managed";
-
-#[derive(Deserialize)]
-struct Metadata {
-    labels: BTreeMap<String, String>,
-}
 
 impl Pods {
     /// Adds to `reads` the `required` Secrets that it lacks.
@@ -42,17 +32,10 @@ impl Pods {
             requests.push(async move {
                 stored_secret::read(&self.client, &contract.namespace, name)
                     .await
-                    .map(|secret| existing(&secret))
+                    .map(|secret| secret.keys().map(str::to_owned).collect())
             });
         }
         let answers: Vec<_> = stream::iter(requests).buffered(AT_ONCE).collect().await;
         reads.extend(names.into_iter().zip(answers));
-    }
-}
-
-fn existing(secret: &StoredSecret) -> Existing {
-    Existing {
-        keys: secret.keys().map(str::to_owned).collect(),
-        is_from_volume: secret.metadata::<Metadata>().is_some_and(|it| it.labels.contains_key(FROM_VOLUME)),
     }
 }

@@ -14,10 +14,10 @@ fn managed_by(managers: &[&str]) -> Value {
 fn the_field_is_covenants_only_if_no_other_manager_has_it() {
     for (managers, seconds, expected) in [
         (&[][..], None, MinReady::Unset),
-        (&[], Some(20), MinReady::Chosen),
-        (&["helm"], None, MinReady::Chosen),
+        (&[], Some(20), MinReady::Chosen(20)),
+        (&["helm"], None, MinReady::Chosen(0)),
         (&[CONTROLLER], Some(20), MinReady::Covenant(20)),
-        (&[CONTROLLER, "helm"], Some(20), MinReady::Chosen),
+        (&[CONTROLLER, "helm"], Some(20), MinReady::Chosen(20)),
     ] {
         let object = json!({"metadata": managed_by(managers), "spec": {"minReadySeconds": seconds}});
         assert_eq!(WorkloadFacts::of_object(&object).rollout.min_ready, expected, "{managers:?}");
@@ -25,27 +25,15 @@ fn the_field_is_covenants_only_if_no_other_manager_has_it() {
 }
 
 #[test]
-fn it_is_set_if_a_container_takes_the_secret_without_a_probe_and_stays_within_its_limits() {
-    let spec = json!({"secretRef": {"name": "db"}, "workloadRefs": [{"kind": "Deployment"}]});
-    let contract = EffectiveContract::of_spec(Some(&spec));
-    let container = |name: &str, secret: &str, probe: Option<Value>| json!({"name": name, "envFrom": [{"secretRef": {"name": secret}}], "readinessProbe": probe});
-    let (bare, probed) = (container("app", "db", None), container("web", "db", Some(json!({}))));
-
-    for (containers, deadline, delay, expected) in [
-        (json!([bare]), None, 30, Some(20)),
-        (json!([bare]), Some(600), 5, Some(5)),
-        (json!([bare]), Some(10), 30, Some(9)),
-        (json!([bare]), Some(1), 30, None),
-        (json!([probed]), None, 30, None),
-        (json!([probed, container("proxy", "other", None)]), None, 30, None),
-        (json!([bare, container("proxy", "other", Some(json!({})))]), None, 30, Some(20)),
-        (json!([bare, probed]), None, 30, Some(20)),
-    ] {
+fn it_is_set_whatever_the_probes_are_and_stays_within_its_limits() {
+    let containers = json!([{"name": "app", "readinessProbe": {}}]);
+    for (deadline, delay, expected) in
+        [(None, 30, Some(20)), (Some(600), 5, Some(5)), (Some(10), 30, Some(9)), (Some(1), 30, None)]
+    {
         let spec =
             json!({"progressDeadlineSeconds": deadline, "template": {"spec": {"containers": containers}}});
-        let workload = WorkloadFacts::of_object(&json!({"spec": spec}));
-        let seconds = to_set(&contract, &contract.workloads[0], &workload, SignedDuration::from_secs(delay));
-        assert_eq!(seconds, expected, "{spec}");
+        let rollout = WorkloadFacts::of_object(&json!({"spec": spec})).rollout;
+        assert_eq!(to_set(&rollout, SignedDuration::from_secs(delay)), expected, "{spec}");
     }
 }
 
@@ -69,10 +57,28 @@ fn while_old_pods_remain_only_an_available_pod_with_the_current_content_ends_it(
 }
 
 #[test]
-fn a_workload_that_still_has_it_holds_back_later_ones_without_any_record() {
-    let recreated = Rollout { min_ready: MinReady::Covenant(20), ..unavailable(None) };
-    let ready_for_now = [TestPod::pending("new", 130).ready_since(195)];
-    assert!(!Moment::at(200).lets_queue_go(&recreated, None, &ready_for_now));
+fn a_release_of_a_stateful_set_ends_it_only_if_no_good_pod_is_left() {
+    let crashing = TestPod::of_restart(130).crashing().after_a_crash();
+    let between_crashes = TestPod::of_restart(130).ready_since(195).after_a_crash();
+    let moment = Moment::at(200);
+
+    for (revision, pods, expected, advice) in [
+        ("new", vec![crashing.clone()], false, "correct the Secret or the workload"),
+        ("repaired", vec![crashing.clone()], true, "delete it"),
+        ("repaired", vec![between_crashes], true, "delete it"),
+        ("repaired", vec![crashing, TestPod::old()], false, "delete it"),
+    ] {
+        let revision = Some(revision.to_owned());
+        let rollout = Rollout { min_ready: MinReady::Covenant(20), revision, ..restarted() };
+        let entry = moment.web(&rollout, recorded(), &pods);
+        assert_eq!(is_spent(&entry, &moment.content, moment.now), expected, "{entry:?}");
+        let message = &moment.plan(vec![entry]).workloads[0].message;
+        assert!(message.contains(&format!("Pod \"web-new\" has crashed: {advice}")), "{message}");
+    }
+
+    let begun = Rollout { min_ready: MinReady::Covenant(20), revision: Some("new".into()), ..restarted() };
+    let unready = moment.web(&begun, recorded(), &[TestPod::pending("old", 1)]);
+    assert!(!is_spent(&unready, &moment.content, moment.now), "only the restart has changed the template");
 }
 
 #[test]

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use jiff::SignedDuration;
 
-use super::{Keys, NAMES_IN_MESSAGE, Violation};
+use super::{Guess, Keys, NAMES_IN_MESSAGE, Violation};
 use crate::api::conditions::ViolationRule;
+use crate::api::names::{ROTATED_AT_ANNOTATION, TENANT_SECRET_TYPE};
 use crate::api::secret_contract::EffectiveContract;
 use crate::api::secret_contract::effective::{EffectiveKey, Format};
 use crate::rules::facts::{SecretBytes, SecretFacts};
@@ -61,19 +62,48 @@ impl Keys<'_> {
 
         let policy = contract.policy.require_plausible_values;
         for (name, mistake) in found {
-            let violation =
-                Violation::new(name, ViolationRule::Plausibility, mistake.error(), mistake.remedy());
-            if policy.unwrap_or_else(|| mistake.is_unusable(secret.value(name).unwrap_or_default())) {
+            // The application may read nothing of a TLS Secret but `ca.crt`.
+            let is_read =
+                mistake != Implausible::Mismatched || is_covered("tls.crt") || is_covered("tls.key");
+            let is_unusable = is_read && mistake.is_unusable(secret.value(name).unwrap_or_default());
+            if policy.unwrap_or(is_unusable) {
                 noted.remove(name);
-                self.violations.push(violation);
+                self.violations.push(Violation::new(
+                    name,
+                    ViolationRule::Plausibility,
+                    mistake.error(),
+                    mistake.remedy(),
+                ));
                 continue;
             }
             noted.insert(name, mistake);
-            if policy.is_none() {
-                self.suspect_values.push(violation);
+            if policy.is_none() && !matches!(mistake, Implausible::LineBreak | Implausible::CarriageReturn) {
+                self.guesses.push(Guess { key: name.to_owned(), kind: mistake, is_suspect: true });
             }
         }
         self.notes = plausibility::notes(&noted, NAMES_IN_MESSAGE);
+
+        if policy.is_none() {
+            self.line_ends(contract, secret);
+        }
+    }
+
+    /// Adds a guess for each text that ends in a line break, so that a later value can be compared with it.
+    fn line_ends(&mut self, contract: &EffectiveContract<'_>, secret: &SecretFacts) {
+        let is_delivered =
+            secret.type_ == TENANT_SECRET_TYPE && secret.annotations.contains_key(ROTATED_AT_ANNOTATION);
+        for (name, value) in covered(contract, secret, None) {
+            let value = value.expose();
+            if without_line_break(value).is_none() || str::from_utf8(value).is_err() {
+                continue;
+            }
+            let rule = contract.keys.iter().find(|key| key.name == Some(name));
+            let is_suspect = plausibility::stray_line_end(name, value).is_some()
+                && !is_delivered
+                && !plausibility::is_json(value)
+                && !rule.is_some_and(|rule| self.has_rule_for_line_break(rule, value));
+            self.guesses.push(Guess { key: name.clone(), kind: Implausible::of_line_end(value), is_suspect });
+        }
     }
 
     /// The mistake in a text value, except for a line break that the key's rule decides about.

@@ -273,19 +273,53 @@ fn the_error_of_a_template_in_a_pull_secret_counts_only_where_a_login_uses_it() 
 }
 
 #[test]
+fn by_default_a_mismatched_key_is_a_violation_only_if_the_contract_covers_the_pair() {
+    let (certificate, foreign) = (Pair::new().certificate, Pair::new().key);
+    let data = [("ca.crt", &certificate), ("tls.crt", &certificate), ("tls.key", &foreign)];
+    for (name, violations, notes) in [("ca.crt", 0, 1), ("tls.crt", 1, 0), ("tls.key", 1, 0)] {
+        let mut tls = secret(&data.map(|(key, value)| (key, value.as_bytes())));
+        tls.type_ = TLS.to_owned();
+        let report = evaluated(json!({"requiredKeys": [{"name": name}]}), Lookup::Found(tls));
+        assert_eq!((report.violations.len(), report.notes.len()), (violations, notes), "{name}");
+    }
+}
+
+#[test]
+fn a_line_break_that_covenant_has_delivered_blocks_no_restart() {
+    for (is_delivered, blocks) in [(true, false), (false, true)] {
+        let mut login = secret(&[(".pgpass", b"db:5432:app:app:made-up\n")]);
+        login.type_ = crate::api::names::TENANT_SECRET_TYPE.to_owned();
+        if is_delivered {
+            let time = crate::rules::facts::SecretBytes::new("2026-01-01T00:00:00Z".into());
+            login.annotations.insert(crate::api::names::ROTATED_AT_ANNOTATION.to_owned(), time);
+        }
+        let report = evaluated(json!({}), Lookup::Found(login));
+        assert_eq!(report.guesses.iter().any(|guess| guess.is_suspect), blocks);
+    }
+}
+
+#[test]
 fn without_the_policy_only_what_no_program_can_use_is_a_violation() {
     // The numbers of violations, of notes, and of values that block a restart.
     let counts = |policy: Option<bool>, key: &str, value: &str| {
         let spec = json!({"requiredKeys": [{"name": key}], "policy": {"requirePlausibleValues": policy}});
         let report = evaluated(spec, Lookup::Found(secret(&[(key, value.as_bytes())])));
         assert_eq!(reported(&report, Is::Ready).0 == True, report.violations.is_empty(), "{value}");
-        [report.violations.len(), report.notes.len(), report.suspect_values.len()]
+        [
+            report.violations.len(),
+            report.notes.len(),
+            report.guesses.iter().filter(|it| it.is_suspect).count(),
+        ]
     };
 
     for (value, by_default) in [
         ("ENC[AES256_GCM,data:bWFkZQ==,iv:dXA=,tag:dGFn,type:str]", [1, 0, 0]),
         ("<no value>", [1, 0, 0]),
         ("db:%!s(float64=5432)", [1, 0, 0]),
+        ("map[valueFrom:map[name:db]]", [1, 0, 0]),
+        ("a: ENC[AES256_GCM,data:bWFkZQ==,iv:dXA=,tag:dGFn,type:str]\nb: c\n", [1, 0, 0]),
+        ("a: ENC[AES256_GCM,data:bWFkZQ==,iv:dXA=,tag:dGFn,type:str]\nsops:\n  version: 3.9.0\n", [0, 1, 1]),
+        ("{\"a\":1}\n", [0, 1, 0]),
         ("${DB_PASSWORD}", [0, 1, 1]),
         ("CHANGE_ME", [0, 1, 1]),
         ("token\n", [0, 1, 1]),

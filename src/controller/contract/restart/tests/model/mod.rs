@@ -3,6 +3,7 @@
 
 mod added_keys;
 mod faults;
+mod guesses;
 mod own_faults;
 mod world;
 

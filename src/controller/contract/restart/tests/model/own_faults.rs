@@ -43,7 +43,7 @@ fn long_token() -> Value {
 }
 
 /// The contract `OTHER` has these rules, and restarts the Deployment. The value of `token` is `first`.
-fn restarting(rules: &[Value]) -> World {
+pub(super) fn restarting(rules: &[Value]) -> World {
     let mut world = shop(rules);
     world.secrets[OTHER].contract.restarts = true;
     world
@@ -55,7 +55,7 @@ impl World {
         self.write("password", Some(password));
     }
 
-    fn own_restart_is_due(&mut self) -> bool {
+    pub(super) fn own_restart_is_due(&mut self) -> bool {
         self.now += DELAY;
         self.reconcile(LOGIN, false);
         self.reconcile(OTHER, false).is_some()

@@ -209,7 +209,7 @@ impl World {
             let WorkloadFacts { pod: template, rollout, .. } = observed.workload(reference.index).unwrap();
             let holders = Holder::all(contract, reference, template);
             let pods = recorded.as_ref().map(|content| {
-                let mut pods = Listed::without_pods(rollout);
+                let mut pods = Listed::without_pods(rollout, SETTINGS.delay);
                 for pod in &self.workloads[*workload].pods {
                     pods.add(&pod.parsed(), &holders, content, now);
                 }
