@@ -83,7 +83,7 @@ pub(super) fn generate(facts: &Facts, rows: &[Row<'_>]) -> Generated {
             continue;
         }
 
-        let specs = specs(facts, &workloads, row);
+        let specs = specs(&workloads, row);
         if specs.is_empty() {
             omit(Omission::NoContainer, row);
         }
@@ -124,11 +124,7 @@ fn omission(facts: &Facts, row: &Row<'_>) -> Option<Omission> {
 /// The workloads that a contract does not list, each with the reason.
 type Omitted = Vec<(ObjectRef, String)>;
 
-fn specs<'a>(
-    facts: &Facts,
-    workloads: &Workloads<'_>,
-    row: &'a Row<'_>,
-) -> Vec<(&'a User, SecretContractSpec, Omitted)> {
+fn specs<'a>(workloads: &Workloads<'_>, row: &'a Row<'_>) -> Vec<(&'a User, SecretContractSpec, Omitted)> {
     let mut specs = Vec::new();
     for ((keys, pulls), consumers) in consumers(row) {
         let base = spec(row, &keys);
@@ -144,7 +140,7 @@ fn specs<'a>(
 
         for part in named.chunks(limits::WORKLOADS) {
             let mut ordered = Vec::from_iter(part);
-            ordered.sort_by_key(|(user, reference)| restart_rank(facts, user, reference));
+            ordered.sort_by_key(|(user, reference)| restart_rank(user, reference));
 
             let mut spec = base.clone();
             spec.workload_refs = ordered.into_iter().map(|(_, reference)| reference.clone()).collect();
@@ -163,15 +159,15 @@ fn specs<'a>(
 }
 
 /// Workloads restart in the order of `workloadRefs`, and a stuck one holds back the rest. A Deployment is the safest place to
-/// try a new value, above all one whose rollout stops if its new Pods fail. One dead node can stall a DaemonSet, and a
+/// try a new value, above all one whose probe notices a value that causes no crash. One dead node can stall a DaemonSet, and a
 /// StatefulSet gives up a Pod before it has the next.
-fn restart_rank(facts: &Facts, user: &User, reference: &WorkloadRef) -> u8 {
-    let includes_init = reference.include_init_containers == Some(true);
-    let protection = facts.users.protections.get(&user.object.identity());
-    let is_protected = protection.is_some_and(|it| it.covers(&reference.containers, includes_init));
+fn restart_rank(user: &User, reference: &WorkloadRef) -> u8 {
+    let mut containers =
+        user.workload.iter().flat_map(|it| it.pod.containers.iter().chain(&it.pod.init_containers));
+    let is_probed = containers.any(|it| it.is_probed && reference.containers.contains(&it.name));
 
     match WorkloadKind::from_word(&reference.kind) {
-        WorkloadKind::Deployment if is_protected => 1,
+        WorkloadKind::Deployment if is_probed => 1,
         WorkloadKind::Deployment => 2,
         WorkloadKind::DaemonSet => 3,
         WorkloadKind::StatefulSet => 4,

@@ -12,7 +12,6 @@ use super::syntax::empty_names;
 use super::user::{Owners, is_finished};
 use crate::rules::facts::PodTemplate;
 use crate::rules::injection;
-use crate::rules::secret_contract::protection::Protection;
 use crate::scan::makers::has_row;
 use crate::scan::pointer::value_at;
 use crate::scan::references::{Confidence, Mentions};
@@ -31,8 +30,6 @@ pub(crate) struct Users {
     pub(crate) unnamed_references: BTreeSet<SecretName>,
     /// The details of the pod templates that have any.
     pub(crate) pods: BTreeMap<Identity, PodDetails>,
-    /// What protects the rollout of each workload. Only `--contracts` collects it.
-    pub(crate) protections: BTreeMap<Identity, Protection>,
     pub(crate) pod_templates: usize,
     owners: Owners,
 }
@@ -187,9 +184,6 @@ impl Facts {
             Some(details) => self.users.pods.insert(identity.clone(), details),
             None => self.users.pods.remove(&identity),
         };
-        if self.settings.contracts_at.is_some() && user.workload.is_some() {
-            self.users.protections.insert(identity.clone(), Protection::of_object(object));
-        }
 
         // Pod templates are large, and only `--contracts` needs them later.
         let workload =

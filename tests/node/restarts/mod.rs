@@ -1,7 +1,7 @@
 //! Tests that the controller restarts real Pods when their Secret changes. Each container prints the password that it
 //! started with.
 
-mod unprobed;
+mod proof;
 
 use std::collections::HashSet;
 

@@ -11,15 +11,13 @@ fn mail() -> Value {
 }
 
 #[test]
-fn protected_deployments_come_first_then_other_deployments_daemon_sets_and_stateful_sets() {
+fn probed_deployments_come_first_then_other_deployments_daemon_sets_and_stateful_sets() {
     let probe = json!({"tcpSocket": {"port": 80}});
     let probed = |kind: &str, name: &str, field: &str| {
         let mut pod = taking("mail", &["token"]);
         pod["containers"][0][field] = probe.clone();
         workload(kind, name, pod)
     };
-    let mut waiting = workload("Deployment", "g", taking("mail", &["token"]));
-    waiting["spec"]["minReadySeconds"] = json!(20);
     let mut beside_proxy = taking("mail", &["token"]);
     beside_proxy["containers"]
         .as_array_mut()
@@ -34,14 +32,13 @@ fn protected_deployments_come_first_then_other_deployments_daemon_sets_and_state
         workload("Deployment", "d", beside_proxy),
         probed("Deployment", "e", "readinessProbe"),
         probed("Deployment", "f", "startupProbe"),
-        waiting,
     ];
     let written = scan(&["--contracts"], &objects).out;
 
     let contract = yaml::documents(&written).next().unwrap().root.ok().unwrap().value;
     let listed = contract["spec"]["workloadRefs"].as_array().unwrap();
     let names: Vec<_> = listed.iter().map(|it| it["name"].as_str().unwrap()).collect();
-    assert_eq!(names, ["e", "f", "g", "c", "d", "b", "a"]);
+    assert_eq!(names, ["e", "f", "c", "d", "b", "a"]);
 }
 
 #[test]
@@ -124,19 +121,4 @@ fn contracts_need_a_common_order_only_if_two_of_them_restart_different_workloads
         assert_eq!(run.out.matches("kind: SecretContract").count(), 2, "{}", run.out);
         assert_eq!(run.err.contains("in no common order"), is_pointed_out, "{}", run.out);
     }
-}
-
-#[test]
-fn a_deployment_whose_init_container_reads_the_secret_is_protected_by_a_regular_probe() {
-    let migrating = |name: &str, app: Value| {
-        let init = taking("mail", &["token"])["containers"].take();
-        workload("Deployment", name, json!({"initContainers": init, "containers": [app]}))
-    };
-    let bare = migrating("a", json!({"name": "main"}));
-    let probed = migrating("b", json!({"name": "main", "readinessProbe": {"tcpSocket": {"port": 80}}}));
-
-    let written = scan(&["--contracts"], &[mail(), bare, probed]).out;
-
-    let contract = yaml::documents(&written).next().unwrap().root.ok().unwrap().value;
-    assert_eq!(contract["spec"]["workloadRefs"][0]["name"], "b", "{written}");
 }

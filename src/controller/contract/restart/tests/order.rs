@@ -45,12 +45,10 @@ fn a_retry_whose_patch_was_lost_still_holds_later_workloads() {
 #[test]
 fn the_unfinished_restart_of_another_contract_holds_later_workloads() {
     let idle = idle(1);
-    for (rollout, expected) in [(restarted(), None), (Rollout { is_complete: true, ..restarted() }, Some(1))]
-    {
-        let first = Workload { is_restarted_by_peer: true, ..outdated(&rollout, None) };
-        assert_eq!(due(&planned(&[first.clone(), ledger(&idle)], 100, 200)), expected);
-        assert_eq!(due(&planned(&[ledger(&idle), first], 100, 200)), Some(0));
-    }
+    let rollout = restarted();
+    let first = Workload { is_restarted_by_peer: true, ..outdated(&rollout, None) };
+    assert_eq!(due(&planned(&[first.clone(), ledger(&idle)], 100, 200)), None);
+    assert_eq!(due(&planned(&[ledger(&idle), first], 100, 200)), Some(0));
 }
 
 #[test]

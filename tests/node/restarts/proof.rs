@@ -1,4 +1,4 @@
-//! Tests restarts of real Pods that have no probe.
+//! Tests restarts of real Pods that become ready, and crash soon afterwards if their password is wrong.
 
 use std::time::{Duration, Instant};
 use std::{env, fs};
@@ -11,12 +11,20 @@ use crate::steps::{eventually, on_node, sh, try_sh};
 /// The shortest `--restart-delay` with which a restart sets the same `minReadySeconds` as by default.
 const DELAY: &str = "20s";
 const PROGRAM: &str =
-    "echo $password; trap exit TERM; [ $password != wrong ] || { sleep 4; exit 1; }; sleep 99999 & wait";
+    "echo $password; trap exit TERM; [ $password != wrong ] || { sleep 10; exit 1; }; sleep 99999 & wait";
 
 fn unprobed(kind: &str, name: &str, secret: &str) -> Value {
     let mut workload = workload(kind, name, secret);
     workload["spec"].as_object_mut().unwrap().remove("minReadySeconds");
     workload["spec"]["template"]["spec"]["containers"][0]["command"][2] = json!(PROGRAM);
+    workload
+}
+
+/// Its probe passes as soon as the container runs, like one that only opens a port.
+fn probed(kind: &str) -> Value {
+    let mut workload = unprobed(kind, "web", "web");
+    workload["spec"]["template"]["spec"]["containers"][0]["readinessProbe"] =
+        json!({"exec": {"command": ["true"]}, "periodSeconds": 1, "timeoutSeconds": 30});
     workload
 }
 
@@ -48,7 +56,7 @@ fn a_wrong_value_costs_no_old_pod_and_helm_brings_the_correction_to_all() {
     on_node(|| {
         start_controller_with_delay(DELAY);
         let kinds = ["Deployment", "StatefulSet", "DaemonSet"];
-        let mut objects = kinds.map(|kind| unprobed(kind, "web", "web")).to_vec();
+        let mut objects = vec![probed(kinds[0]), probed(kinds[1]), unprobed(kinds[2], "web", "web")];
         objects[0]["spec"]["replicas"] = json!(2);
         objects.extend([secret("web", "{{ .Values.password }}"), contract("web", &kinds, "web")]);
         write_chart(&objects);
@@ -81,6 +89,46 @@ fn a_wrong_value_costs_no_old_pod_and_helm_brings_the_correction_to_all() {
     });
 }
 
+#[test]
+#[ignore = "slow"]
+fn the_field_neither_stops_a_repairing_release_nor_outlasts_a_rollback() {
+    on_node(|| {
+        start_controller_with_delay(DELAY);
+        let mut web = unprobed("StatefulSet", "web", "web");
+        let program = &mut web["spec"]["template"]["spec"]["containers"][0]["command"][2];
+        *program = json!(PROGRAM.replace("wrong", "{{ .Values.fatal }}"));
+        let mut objects = vec![web, secret("web", "{{ .Values.password }}")];
+        let upgrade = |objects: &[Value], password: &str, fatal: &str| {
+            write_chart(objects);
+            sh(&format!("helm upgrade --install shop $TMPDIR/shop --set password={password},fatal={fatal}"))
+        };
+        let field = "kubectl get statefulset/web -o jsonpath={.spec.minReadySeconds}";
+        let fail_restart = |objects: &[Value]| {
+            upgrade(objects, "wrong", "wrong");
+            eventually(&format!("{field} | grep -x 20"));
+            eventually(
+                "kubectl get sctr/web -o jsonpath={.status.workloads[0].message} | grep 'has crashed'",
+            );
+        };
+        upgrade(&objects, "first", "wrong");
+        sh("kubectl rollout status statefulset/web");
+        objects.push(contract("web", &["StatefulSet"], "web"));
+        upgrade(&objects, "first", "wrong");
+        assert_eq!(passwords_after_wait(), ["first"]);
+
+        fail_restart(&objects);
+        sh("helm rollback shop 1");
+        eventually(&format!("[ -z \"$({field})\" ]"));
+
+        upgrade(&objects, "first", "wrong");
+        eventually("kubectl get sctr/web -o jsonpath={.status.content.fingerprint} | grep .");
+        fail_restart(&objects);
+        upgrade(&objects, "wrong", "nothing");
+        assert_eq!(passwords_after_wait(), ["wrong"]);
+        assert_eq!(sh(field), "");
+    });
+}
+
 /// Changes the Secret `name` with this `patch`. Returns the time from the restart of its Deployment to the end of the rollout,
 /// and the number of Covenant's patches.
 fn rollout_after(name: &str, patch: &Value) -> (Duration, u64) {
@@ -103,10 +151,10 @@ fn rollout_after(name: &str, patch: &Value) -> (Duration, u64) {
 
 #[test]
 #[ignore = "slow"]
-fn thirty_replicas_take_at_most_a_minute_longer_and_a_revocation_waits_for_nothing() {
+fn thirty_replicas_take_at_most_thirty_seconds_longer_and_a_revocation_waits_for_nothing() {
     on_node(|| {
         start_controller_with_delay(DELAY);
-        let mut web = unprobed("Deployment", "web", "web");
+        let mut web = probed("Deployment");
         web["spec"]["replicas"] = json!(30);
         apply_all([secret("web", "first"), web.clone(), contract("web", &["Deployment"], "web")]);
         sh("kubectl rollout status deployment/web");
@@ -128,6 +176,6 @@ fn thirty_replicas_take_at_most_a_minute_longer_and_a_revocation_waits_for_nothi
         eprintln!(
             "30 replicas: {waiting:.0?}; after a revocation: {revoked:.0?}; with minReadySeconds: 0: {plain:.0?}"
         );
-        assert!(waiting <= plain + Duration::from_mins(1));
+        assert!(waiting <= plain + Duration::from_secs(30));
     });
 }
