@@ -16,7 +16,7 @@ use jiff::Timestamp;
 
 use super::plan::{Entry, Workload};
 use super::proof::LONGEST_DOUBT;
-use super::{after, progress};
+use super::{after, min_ready, progress};
 use crate::api::secret_contract::{Content, RestartState};
 use crate::rules::facts::Rollout;
 
@@ -196,14 +196,14 @@ impl<'a> Order<'a> {
             return Some(Hold::Undone);
         }
 
-        // Both signs can be stale, so the workload itself must show that the rollout is not over. An undo that has no old Pod
+        // Each of these signs can be stale, so the workload itself must show that the rollout is not over. An undo that has no old Pod
         // to return to only creates more Pods with the new content.
         let is_over = workload.rollout.is_none_or(|rollout| {
             rollout.is_complete && earlier.has_proven(rollout.restarted_for.unwrap_or_default(), self.now)
         });
         let is_undone = undone.is_some() && undone == self.content.changed_time;
         let is_trying = (workload.is_restarted_by_peer && !is_over)
-            || (is_undone && incomplete_rollout(workload).is_some());
+            || incomplete_rollout(workload).is_some_and(|rollout| is_undone || min_ready::is_set(rollout));
         if !workload.has_unfinished_restart() && !is_trying {
             return None;
         }

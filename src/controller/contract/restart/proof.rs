@@ -32,10 +32,7 @@ impl Entry<'_> {
         let (first, last) = (workload.unproven_since?, content.changed_time?);
         let is_restartable =
             workload.restarts_off.is_none() && workload.rollout.is_none_or(|it| it.obstacle.is_none());
-        // A workload that was failing before the change says nothing about it.
-        let was_failing =
-            self.pods.has_pod_before(first) && self.pods.proof_time().is_none_or(|proven| now < proven);
-        if !content.restarts || !is_restartable || was_failing || now >= after(last, LONGEST_DOUBT) {
+        if !content.restarts || !is_restartable || now >= after(last, LONGEST_DOUBT) {
             return None;
         }
         [first, last].into_iter().find(|time| !self.has_proven(*time, now))

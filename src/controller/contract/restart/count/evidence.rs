@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::ContainerStatus;
 
 use super::{Pod, after};
 use crate::rules::facts::Rollout;
@@ -105,8 +106,7 @@ impl Evidence {
             status.container_statuses.iter().chain(&status.init_container_statuses).flatten();
         let since = proof::ready_since(status);
         let is_steady = since.is_some_and(|since| after(since, self.ready_for) <= now);
-        let has_crashed =
-            !is_outdated && !is_steady && containers.any(|container| container.restart_count > 0);
+        let has_crashed = !is_outdated && !is_steady && containers.any(is_crashing);
         if has_crashed {
             keep_least(&mut self.crashed, metadata.name.clone());
         }
@@ -130,12 +130,15 @@ impl Evidence {
         self.first_created.is_some_and(|created| after(created, DATING_DELAY) < time)
     }
 
-    /// Whether someone has changed a StatefulSet's template since its last restart created a Pod. The other kinds replace a
-    /// Pod that never becomes available, but a StatefulSet waits for it.
+    /// Whether a Pod is older than the change at `time`, and none has stayed ready.
+    pub(crate) fn was_failing(&self, time: Timestamp, now: Timestamp) -> bool {
+        self.has_pod_before(time) && self.proof_time().is_none_or(|proven| now < proven)
+    }
+
+    /// Whether a StatefulSet has a crashing Pod, and a newer template than all its Pods. The other kinds replace a Pod that never
+    /// becomes available, but a StatefulSet waits for it.
     pub(crate) fn is_superseded(&self, rollout: &Rollout) -> bool {
-        rollout.revision.is_some()
-            && rollout.revision != self.last_revision
-            && self.last_created > rollout.restarted_for
+        self.crashed.is_some() && rollout.revision.is_some() && rollout.revision != self.last_revision
     }
 
     /// Whether the Pods were listed, and none is ready.
@@ -158,6 +161,12 @@ impl Evidence {
     pub(crate) fn progress_time(&self) -> Option<Timestamp> {
         if self.outdated_revisions.contains(&self.last_revision) { None } else { self.last_created }
     }
+}
+
+/// An init container that has succeeded at a later attempt does not count.
+fn is_crashing(container: &ContainerStatus) -> bool {
+    let end = container.state.as_ref().and_then(|state| state.terminated.as_ref());
+    container.restart_count > 0 && end.is_none_or(|end| end.exit_code != 0)
 }
 
 fn keep_least<T: Ord>(least: &mut Option<T>, value: T) {

@@ -14,16 +14,19 @@ use crate::rules::facts::WorkloadFacts;
 /// The kind and the name of a workload in which Covenant manages `minReadySeconds`.
 pub(crate) type Leftover = (&'static str, ObjectName);
 
-/// How many workloads are handled at a time, so that one that keeps failing does not stop the others.
+/// How many workloads are handled at a time.
 const AT_ONCE: usize = 4;
+/// How often a removal is tried, so that a workload that keeps failing does not stop the others. Its next change counts anew.
+const ATTEMPTS: usize = 6;
 
 /// Handles the workloads that `changed`, until that stream ends.
 pub(crate) async fn remove_all(client: &Client, changed: impl Stream<Item = Leftover>) {
     let remove_or_retry = async |(kind, ObjectName { namespace, name }): Leftover| {
-        while let Err(error) = remove(client, &namespace, kind, &name).await {
+        for attempt in 1..=ATTEMPTS {
+            let Err(error) = remove(client, &namespace, kind, &name).await else { return };
             match error.class() {
-                FailureClass::Server | FailureClass::Transport => {
-                    tokio::time::sleep(FAILED.unsigned_abs()).await
+                FailureClass::Server | FailureClass::Transport if attempt < ATTEMPTS => {
+                    tokio::time::sleep(FAILED.unsigned_abs()).await;
                 }
                 // The watch reports what has happened to the workload.
                 FailureClass::Conflict | FailureClass::NotFound => return,

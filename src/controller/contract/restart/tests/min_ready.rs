@@ -82,6 +82,13 @@ fn a_release_of_a_stateful_set_ends_it_only_if_no_good_pod_is_left() {
 }
 
 #[test]
+fn a_workload_that_still_has_it_holds_back_later_ones_without_any_record() {
+    let rollout = Rollout { min_ready: MinReady::Covenant(20), ..restarted() };
+    let pods = [TestPod::old(), TestPod::of_restart(130).ready_since(195).after_a_crash()];
+    assert!(!Moment::at(200).lets_queue_go(&rollout, None, &pods));
+}
+
+#[test]
 fn a_revocation_ends_it_only_while_a_pod_has_the_revoked_password() {
     let rollout = Rollout { min_ready: MinReady::Covenant(20), ..restarted() };
     let moment = Moment::after_revocation(100, 900);

@@ -1,6 +1,7 @@
 //! Tests the wait for a Pod that stays ready. The Secret changes at second 100, and the proof takes 20 seconds.
 
 use super::*;
+use crate::api::conditions::PodsReason;
 use crate::api::secret_contract::WorkloadStatus;
 
 /// A rollout whose Pods are all available at this moment.
@@ -104,22 +105,36 @@ fn a_release_with_the_change_holds_later_workloads_until_its_proof_but_at_most_a
 }
 
 #[test]
-fn a_workload_that_was_failing_or_cannot_be_restarted_is_not_waited_for() {
-    let failing = [TestPod::pending("old", 1).ready_since(135).after_a_crash()];
-    let plan = after_release(140, &complete(None), &failing);
-    assert_eq!((plan.workloads[0].unproven_since, outcome(&plan).1), (None, Some(1)));
-
+fn a_workload_that_cannot_be_restarted_is_not_waited_for() {
     let on_delete = Rollout { obstacle: Some(Obstacle::OnDelete), ..complete(None) };
     let young = [TestPod::pending("new", 101).ready_since(135)];
     assert_eq!(outcome(&after_release(140, &on_delete, &young)).1, Some(1));
 }
 
 #[test]
-fn pods_that_fail_since_one_change_do_not_count_as_failing_before_the_next() {
-    let (rollout, idle) = (complete(None), idle(1));
-    let moment = Moment { content: changed_at(500), now: at(540) };
-    let mut web =
-        moment.web(&rollout, None, &[TestPod::pending("new", 101).ready_since(535).after_a_crash()]);
-    web.workload.unproven_since = Some(at(100));
-    assert_eq!(moment.due(vec![web, moment.queue(&idle, None)]), None);
+fn a_workload_that_fails_only_after_the_change_is_still_waited_for() {
+    let crashed_in_place = [TestPod::pending("old", 1).ready_since(135).after_a_crash()];
+    assert_eq!(outcome(&after_release(140, &complete(None), &crashed_in_place)).1, None);
+}
+
+#[test]
+fn a_restart_whose_pods_cannot_be_counted_ends_with_its_rollout_unless_that_is_only_for_now() {
+    let (rollout, moment) = (complete(Some(100)), Moment::at(140));
+    let states = [false, true].map(|is_unread| {
+        let mut web = Entry { is_unread, ..moment.web(&rollout, recorded(), &[]) };
+        web.workload.count = Err((PodsReason::NotEvaluated, String::new()));
+        moment.plan(vec![web]).workloads[0].restart.unwrap().state
+    });
+    assert_eq!(states, [RestartState::Done, RestartState::Running]);
+}
+
+#[test]
+fn a_workload_was_failing_only_if_it_has_an_old_pod_and_none_that_has_stayed_ready() {
+    let flapping = |created| TestPod::pending("old", created).ready_since(95).after_a_crash();
+    for (pods, expected) in
+        [(vec![flapping(1)], true), (vec![flapping(1), TestPod::old()], false), (vec![flapping(90)], false)]
+    {
+        let evidence = Moment::at(100).web(&idle(1), None, &pods).pods;
+        assert_eq!(evidence.was_failing(at(100), at(100)), expected);
+    }
 }
