@@ -150,7 +150,8 @@ fn a_restart_is_not_done_before_min_ready_seconds() {
     let _controller = app.start_controller(&app.flags());
     app.set_key("password", "wrong");
     app.until_generation(5);
-    app.start_newest_pod();
+    app.until_only_newest_pod_is_pending();
+    app.report(&app.until_pending_pod(), &json!({"running": {"startedAt": FUTURE}}));
     app.cluster.wait_for("deployment", &app.namespace, "web", |it| {
         it["status"]["updatedReplicas"] == 1 && it["status"]["readyReplicas"] == 1
     });
