@@ -1796,6 +1796,22 @@ crds/postgresqltenants.yaml: |
                       maxLength: 128
                       type: string
                   type: object
+                databaseRequests:
+                  description: >-
+                    The requests on the PostgreSQLDatabase whose new password is not in the Secret
+                    yet. Empty if there is none.
+                  properties:
+                    revoke:
+                      description: >-
+                        The value of the `revoke` annotation, which requests a new password and ends
+                        all sessions.
+                      maxLength: 256
+                      type: string
+                    rotate:
+                      description: The value of the `rotate` annotation, which requests a new password.
+                      maxLength: 256
+                      type: string
+                  type: object
                 grantedAccess:
                   description: "The access that another Tenant's grant gives this Tenant: ReadOnly or ReadWrite."
                   maxLength: 63
@@ -2646,6 +2662,18 @@ crds/secretcontracts.yaml: |
                     immutable:
                       description: Whether the Secret is immutable.
                       type: boolean
+                    jobsFingerprint:
+                      description: >-
+                        Like `fingerprint`, for all keys of the Secret. Present only if the contract
+                        lists a Job or CronJob.
+                      maxLength: 128
+                      type: string
+                    jobsKnownSince:
+                      description: >-
+                        Like `knownSince`, for `jobsFingerprint`. It restarts nothing. Absent while the
+                        Secret cannot be recorded.
+                      format: date-time
+                      type: string
                     keys:
                       description: >-
                         The keys that the fingerprints cover: those that the contract lists, and those

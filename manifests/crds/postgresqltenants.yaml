@@ -498,6 +498,22 @@ spec:
                     maxLength: 128
                     type: string
                 type: object
+              databaseRequests:
+                description: >-
+                  The requests on the PostgreSQLDatabase whose new password is not in the Secret
+                  yet. Empty if there is none.
+                properties:
+                  revoke:
+                    description: >-
+                      The value of the `revoke` annotation, which requests a new password and ends
+                      all sessions.
+                    maxLength: 256
+                    type: string
+                  rotate:
+                    description: The value of the `rotate` annotation, which requests a new password.
+                    maxLength: 256
+                    type: string
+                type: object
               grantedAccess:
                 description: "The access that another Tenant's grant gives this Tenant: ReadOnly or ReadWrite."
                 maxLength: 63

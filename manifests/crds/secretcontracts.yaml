@@ -607,6 +607,18 @@ spec:
                   immutable:
                     description: Whether the Secret is immutable.
                     type: boolean
+                  jobsFingerprint:
+                    description: >-
+                      Like `fingerprint`, for all keys of the Secret. Present only if the contract
+                      lists a Job or CronJob.
+                    maxLength: 128
+                    type: string
+                  jobsKnownSince:
+                    description: >-
+                      Like `knownSince`, for `jobsFingerprint`. It restarts nothing. Absent while the
+                      Secret cannot be recorded.
+                    format: date-time
+                    type: string
                   keys:
                     description: >-
                       The keys that the fingerprints cover: those that the contract lists, and those

@@ -1,6 +1,7 @@
 //! Finds the *requests* for a new password (the `rotate` and `revoke` annotations) that have not been carried out yet.
 
 use super::{Database, Tenant};
+use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::rotation::Requests;
 
 /// Picks the newest pending value for each of the `rotate` and `revoke` annotations. Values in `answered` have already been
@@ -45,6 +46,11 @@ impl Database {
             return Requests::default();
         }
         pending(&self.requests, &self.unrecorded, &self.status.pending_requests, &self.status.answered())
+    }
+
+    /// The requests whose new password is not in the Secret that the `tenant`'s status describes.
+    pub(crate) fn undelivered_requests(&self, tenant: &PostgreSQLTenantStatus) -> Requests {
+        self.pending_requests().or(&self.status.answered().unanswered(&tenant.answered_of_database()))
     }
 
     /// Whether `tenant` is being deleted, and this Database has recorded its release.

@@ -1,9 +1,8 @@
 //! Checks that a contract's status describes the latest version of its Secret. Right after a change it does not, and neither
 //! while the controller changes its leader.
 
+use std::collections::{BTreeMap, HashSet};
 use std::time::{Duration, Instant};
-
-use jiff::Timestamp;
 
 use super::subject::Subject;
 use crate::api::Kind;
@@ -13,66 +12,67 @@ use crate::cli::json::namespace_of;
 use crate::cli::server::Server;
 use crate::objects::stored;
 use crate::rules::facts::{Lookup, ReadFailure};
+use crate::scan::SecretName;
 
 /// How long `covenant status` waits for the controller without `--wait`.
 const PATIENCE: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// How a contract's status relates to its Secret.
-pub(super) enum Freshness {
-    /// The status describes the Secret, which was last written at this time.
-    Fresh(Option<Timestamp>),
-    Stale,
-    Unread(ReadFailure),
-}
-
-impl Freshness {
-    pub(super) fn of(server: &Server, contract: &Subject) -> Self {
+/// For each of `contracts`, why its status is outdated, if it is.
+pub(super) fn check(server: &Server, contracts: &[&Subject]) -> Vec<Result<Option<String>, ReadFailure>> {
+    let observed = contracts.iter().map(|Subject { object, report, .. }| {
         // Only a status that can be read as a whole counts, because any other may hide a finding.
-        let observed = stored::<SecretContractStatus>(&contract.object).observed_secret.unwrap_or_default();
-        match server.secret_version(namespace_of(&contract.object), &observed.name) {
-            Lookup::Found((version, written)) if version == observed.resource_version => Self::Fresh(written),
-            Lookup::Forbidden => Self::Unread(ReadFailure::Status(403)),
-            Lookup::Failed(failure) => Self::Unread(failure),
-            _ => Self::Stale,
-        }
-    }
+        let secret = stored::<SecretContractStatus>(object).observed_secret.unwrap_or_default();
+        (SecretName::new(namespace_of(object), &secret.name), secret.resource_version, report.title())
+    });
 
-    /// Says why the status of `contract` may be outdated.
-    pub(super) fn doubt(&self, contract: &Subject) -> Option<String> {
-        let title = contract.report.title();
-        match self {
-            Self::Fresh(_) => None,
-            Self::Stale => Some(format!("the controller has not seen the latest Secret version for {title}")),
-            Self::Unread(failure) => Some(format!("the Secret of {title} cannot be read: {failure}")),
-        }
-    }
+    let mut versions = BTreeMap::new();
+    server.read_secrets(observed.clone().map(|(name, ..)| name).collect(), |name, secret| {
+        versions.insert(name, secret.map(|secret| secret.resource_version));
+        true
+    });
+
+    let verdicts = observed.map(|(name, seen, title)| match versions.get(&name) {
+        Some(Lookup::Found(version)) if *version == seen => Ok(None),
+        Some(Lookup::Forbidden) => Err(ReadFailure::Status(403)),
+        Some(Lookup::Failed(failure)) => Err(*failure),
+        _ => Ok(Some(format!("the controller has not seen the latest Secret version for {title}"))),
+    });
+    verdicts.collect()
 }
 
-/// Calls `read` until the status of each named contract that is Ready describes its Secret, for a few seconds at most. Returns
+/// Calls `read` until the status of each contract that is Ready has described its Secret, for a few seconds at most. Returns
 /// the last objects read, and whether they are complete and up to date.
 pub(super) fn read(
     server: &Server,
     read: impl Fn() -> Result<(Vec<Subject>, bool), Failure>,
 ) -> Result<(Vec<Subject>, bool), Failure> {
-    let begun = Instant::now();
+    // A contract has to pass only once. In a large list, some Secret has always just changed.
+    let mut passed = HashSet::new();
+    let mut begun = None;
     loop {
         let (mut subjects, is_complete) = read()?;
+        let is_open = |it: &Subject| {
+            it.kind == Kind::SecretContract && it.report.is_ready() && !passed.contains(&it.report.title())
+        };
+        let contracts: Vec<_> = subjects.iter_mut().filter(|it| is_open(it)).collect();
+        let verdicts = check(server, &contracts.iter().map(|it| &**it).collect::<Vec<_>>());
 
         let mut doubts = Vec::new();
-        let named = subjects.iter_mut().filter(|it| it.is_named && it.kind == Kind::SecretContract);
-        for contract in named.filter(|contract| contract.report.is_ready()) {
-            let freshness = Freshness::of(server, contract);
-            // Someone who may not read the Secret gets the status as it is.
-            if !matches!(freshness, Freshness::Unread(ReadFailure::Status(403)))
-                && let Some(doubt) = freshness.doubt(contract)
-            {
-                contract.report.caveat = Some("its status may be outdated");
-                doubts.push(doubt);
-            }
+        for (Subject { report, .. }, verdict) in contracts.into_iter().zip(verdicts) {
+            doubts.push(match verdict {
+                // Someone who may not read the Secret gets the status as it is.
+                Ok(None) | Err(ReadFailure::Status(403)) => {
+                    passed.insert(report.title());
+                    continue;
+                }
+                Ok(Some(doubt)) => doubt,
+                Err(failure) => format!("the Secret of {} cannot be read: {failure}", report.title()),
+            });
+            report.caveat = Some("its status may be outdated");
         }
 
-        if doubts.is_empty() || begun.elapsed() >= PATIENCE {
+        if doubts.is_empty() || begun.get_or_insert_with(Instant::now).elapsed() >= PATIENCE {
             for doubt in &doubts {
                 tell(format!("{doubt}; try again, or add --wait 1m"));
             }

@@ -29,7 +29,7 @@ pub(super) fn check_permissions(server: &Server, contracts: &[&Subject]) -> Resu
         let contract = EffectiveContract::of_object(object);
         let namespace = namespace_of(object);
         if let Some(name) = contract.secret_name
-            && matches!(server.secret_version(namespace, name), Lookup::Forbidden)
+            && matches!(server.secret(namespace, name), Lookup::Forbidden)
         {
             missing.insert(format!("get the Secret {namespace}/{name}"));
         }
@@ -75,34 +75,27 @@ impl<'a> Round<'a> {
         Self { server, now: None, runs: HashMap::new() }
     }
 
-    /// Describes the first workload of a contract that is not known to run with the Secret's content. `written` is the
-    /// Secret's last write, if it has a time.
-    pub(super) fn awaited(
-        &mut self,
-        object: &Value,
-        written: Option<Timestamp>,
-    ) -> Result<Option<String>, ReadFailure> {
+    /// Describes the first workload of a contract that is not known to run with the Secret's content.
+    pub(super) fn awaited(&mut self, object: &Value) -> Result<Option<String>, ReadFailure> {
         let contract = EffectiveContract::of_object(object);
         let namespace = namespace_of(object);
-        let written = written.unwrap_or(Timestamp::MAX);
-        // The controller keeps no record for a contract that lists only Jobs.
-        let content = stored::<SecretContractStatus>(object).content;
+        let content = stored::<SecretContractStatus>(object).content.unwrap_or_default();
         // An ignored key restarts nothing, but still has to reach the Pods that mount it.
-        let time = content.map_or(Some(written), |it| it.changed_time.max(it.ignored_changed_time));
-        let change = Change { secret: contract.secret_name.unwrap_or_default(), time, written };
+        let time = content.changed_time.max(content.ignored_changed_time);
+        // Without a record, as beside an earlier controller, any run may have the old content.
+        let jobs_time = content.jobs_known_since.unwrap_or(Timestamp::MAX);
 
         for (workload, kind, name) in with_pods(&contract) {
-            if time.is_none() && !kind.is_batch() {
-                continue;
-            }
+            let Some(time) = (if kind.is_batch() { Some(jobs_time) } else { time }) else { continue };
+            let change = Change { secret: contract.secret_name.unwrap_or_default(), time };
             let awaited = match (kind, read(self.server, namespace, workload)?) {
                 // A finished Job is often deleted, and a chart may leave a CronJob out.
                 (WorkloadKind::Job | WorkloadKind::CronJob, None) => None,
                 (_, None) => Some("does not exist".to_owned()),
                 (WorkloadKind::Job, Some(job)) => {
-                    of_job(self.server, namespace, &job.rollout.selector, change)?
+                    of_job(self.server, namespace, &job.rollout.selector, time)?
                 }
-                (WorkloadKind::CronJob, Some(_)) => self.of_cron_job(namespace, name, change)?,
+                (WorkloadKind::CronJob, Some(_)) => self.of_cron_job(namespace, name, time)?,
                 (_, Some(facts)) => self.of_restartable(namespace, workload, &facts, change)?,
             };
             if let Some(awaited) = awaited {
@@ -133,7 +126,7 @@ impl<'a> Round<'a> {
         &mut self,
         namespace: &str,
         name: &str,
-        change: Change<'_>,
+        since: Timestamp,
     ) -> Result<Option<String>, ReadFailure> {
         if !self.runs.contains_key(namespace) {
             let mut runs: HashMap<String, Vec<_>> = HashMap::new();
@@ -147,8 +140,8 @@ impl<'a> Round<'a> {
         }
 
         let runs = self.runs.get(namespace).and_then(|runs| runs.get(name)).into_iter().flatten();
-        runs.filter(|(created, _)| change.may_have_missed(*created))
-            .find_map(|(_, selector)| of_job(self.server, namespace, selector, change).transpose())
+        runs.filter(|(created, _)| *created <= since)
+            .find_map(|(_, selector)| of_job(self.server, namespace, selector, since).transpose())
             .transpose()
     }
 }
@@ -157,15 +150,12 @@ fn of_job(
     server: &Server,
     namespace: &str,
     selector: &Value,
-    change: Change<'_>,
+    since: Timestamp,
 ) -> Result<Option<String>, ReadFailure> {
     let mut awaited = None;
     server.wait(workloads::for_each_pod(server.client(), namespace, selector, |pod: Value| {
-        if change.is_missed_by(&pod) {
-            awaited = Some(format!(
-                "has the Pod {}, which is older than the Secret and has not ended",
-                name_of(&pod)
-            ));
+        if pods::created(&pod) <= since && !pods::has_ended(&pod) {
+            awaited = Some(format!("has the Pod {}, which may still run with the old Secret", name_of(&pod)));
         }
     }))?;
     Ok(awaited)

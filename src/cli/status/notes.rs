@@ -82,8 +82,8 @@ fn mistake(kind: Kind, object: &Value, is_label: bool, key: &str, value: &str) -
 
 /// Adds notes about ineffective annotations and pending password changes to the reports of Tenants and Databases.
 pub(super) fn add(server: &Server, subjects: &mut [Subject]) {
-    let database_of = |tenant: &Value| {
-        let tenant = TenantView::of(tenant);
+    let database_of = |subject: &Subject| {
+        let tenant = (subject.kind == Kind::PostgreSQLTenant).then(|| TenantView::of(&subject.object))?;
         let name = tenant.recorded_database()?;
         let is_it = |one: &&Subject| one.kind == Kind::PostgreSQLDatabase && one.report.name == name;
         let listed = subjects.iter().find(is_it).map(|one| one.object.clone());
@@ -91,15 +91,7 @@ pub(super) fn add(server: &Server, subjects: &mut [Subject]) {
         listed.or_else(|| server.get(Kind::PostgreSQLDatabase, None, name).ok().flatten())
     };
 
-    let databases: Vec<_> = subjects
-        .iter()
-        .map(
-            |subject| {
-                if subject.kind == Kind::PostgreSQLTenant { database_of(&subject.object) } else { None }
-            },
-        )
-        .collect();
-
+    let databases: Vec<_> = subjects.iter().map(database_of).collect();
     for (subject, database) in subjects.iter_mut().zip(databases) {
         add_to(subject, database.as_ref());
     }
@@ -123,9 +115,12 @@ fn add_to(Subject { kind, object, report, .. }: &mut Subject, database: Option<&
     if mistakes(*kind, object).iter().any(|mistake| mistake.is_request) {
         report.caveat = Some(IGNORED_REQUEST);
     }
-    if let Some(warning) =
-        database.and_then(|database| revocation::warning(Kind::PostgreSQLDatabase, database))
-    {
+    let warning = match database {
+        Some(database) => revocation::warning(Kind::PostgreSQLDatabase, database),
+        // Once the server has ended the old password, the Tenant is not Ready, and says so itself.
+        None => revocation::of_unread_database(object).filter(|_| report.is_ready()),
+    };
+    if let Some(warning) = warning {
         report.warn_of_revocation(warning);
     }
 }

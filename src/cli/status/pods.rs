@@ -15,14 +15,11 @@ use crate::rules::proof::{READY_FOR, ready_since};
 /// How long a kubelet with default settings may take to refresh the files of a Secret.
 const REFRESH: SignedDuration = SignedDuration::from_mins(2);
 
-/// When a contract's Secret got its content.
+/// The last change of a contract's Secret.
 #[derive(Clone, Copy)]
 pub(super) struct Change<'a> {
     pub(super) secret: &'a str,
-    /// `None` if the controller has seen no change.
-    pub(super) time: Option<Timestamp>,
-    /// The Secret's last write. The controller does not track a key that only Jobs take, so it may have changed then.
-    pub(super) written: Timestamp,
+    pub(super) time: Timestamp,
 }
 
 /// What the Pods of a Deployment, StatefulSet or DaemonSet have shown so far.
@@ -54,8 +51,7 @@ impl Survey {
                 ready_since(&status).is_some_and(|since| now.duration_since(since) >= READY_FOR);
         }
 
-        let is_recent = |changed| now.duration_since(changed) < REFRESH && created(pod) <= changed;
-        if change.time.is_some_and(is_recent) {
+        if now.duration_since(change.time) < REFRESH && created(pod) <= change.time {
             // The items of a list have no kind.
             let template = WorkloadFacts::of_object(&json!({"kind": "Pod", "spec": pod.get("spec")})).pod;
             let mut taken = template.taken().flat_map(|(_, taken)| taken);
@@ -79,21 +75,6 @@ impl Survey {
     }
 }
 
-impl Change<'_> {
-    /// Whether a Job that was created at this time, or one of its Pods, can have the old content.
-    pub(super) fn may_have_missed(self, created: Timestamp) -> bool {
-        Some(created) <= self.time || created <= self.written
-    }
-
-    /// Whether the Pod of a Job may still run with the old content.
-    pub(super) fn is_missed_by(self, pod: &Value) -> bool {
-        let is_pending = text_at(pod, "/status/phase") == "Pending";
-        let is_older =
-            if is_pending { Some(created(pod)) <= self.time } else { self.may_have_missed(created(pod)) };
-        is_older && !has_ended(pod)
-    }
-}
-
 /// An object without a creation time counts as old.
 pub(super) fn created(object: &Value) -> Timestamp {
     time_at(object, "/metadata/creationTimestamp").unwrap_or(Timestamp::MIN)
@@ -111,7 +92,7 @@ fn is_run_for(pod: &Value, workload: &EffectiveWorkload<'_>) -> bool {
         || owners(pod).any(|(kind, name)| workload.owns_pods_through(kind, name))
 }
 
-fn has_ended(pod: &Value) -> bool {
+pub(super) fn has_ended(pod: &Value) -> bool {
     matches!(text_at(pod, "/status/phase"), "Succeeded" | "Failed")
 }
 
@@ -141,7 +122,7 @@ mod tests {
     fn survey(pods: &[Value], now: i64) -> Survey {
         let spec = json!({"workloadRefs": [{"kind": "Deployment", "name": "web"}]});
         let contract = EffectiveContract::of_spec(Some(&spec));
-        let change = Change { secret: "web", time: Some(at(100)), written: at(100) };
+        let change = Change { secret: "web", time: at(100) };
         let mut survey = Survey::default();
         for pod in pods {
             survey.add(pod, &contract.workloads[0], change, at(now));
@@ -194,20 +175,5 @@ mod tests {
         assert!(is_done(&mounting(100, "web"), 220));
         assert!(is_done(&mounting(101, "web"), 121));
         assert!(is_done(&mounting(0, "other"), 101));
-    }
-
-    #[test]
-    fn a_pending_pod_of_a_job_is_awaited_only_after_a_change() {
-        let is_missed = |time: Option<i64>, created, phase: &str| {
-            let mut pod = pod(created);
-            pod["status"]["phase"] = json!(phase);
-            Change { secret: "web", time: time.map(at), written: at(100) }.is_missed_by(&pod)
-        };
-
-        assert!(is_missed(Some(100), 100, "Pending"));
-        assert!(!is_missed(None, 100, "Pending"));
-        assert!(is_missed(None, 100, "Running"));
-        assert!(!is_missed(Some(100), 101, "Running"));
-        assert!(!is_missed(Some(100), 0, "Succeeded"));
     }
 }

@@ -36,8 +36,7 @@ pub(super) struct Reading {
 }
 
 impl Reading {
-    /// Reads the requests of a Tenant. `database` is the Tenant's Database, or `None` if it could not be read.
-    pub(super) fn of_tenant(tenant: &Value, database: Option<&Value>) -> Self {
+    pub(super) fn of_tenant(tenant: &Value) -> Self {
         let view = TenantView::of(tenant);
         let status = &view.status;
         Self {
@@ -45,7 +44,7 @@ impl Reading {
             title: format!("{} {}", Kind::PostgreSQLTenant, view.target.name),
             effective: status.requests(tenant),
             answered: status.answered(),
-            is_import: database.map(DatabaseView::of).is_some_and(|database| database.is_import()),
+            is_import: status.imported,
             // A Tenant that has no Database yet does not need `spec.rotation`. Its first password will count as the
             // requested rotation.
             can_rotate: view.rotation.is_some() || status.binding.is_none(),
@@ -249,7 +248,7 @@ mod tests {
                 "status": {"login": {"previousUsername": previous}},
             });
 
-            let progress = Tracker::default().update(&[Reading::of_tenant(&tenant, None)]);
+            let progress = Tracker::default().update(&[Reading::of_tenant(&tenant)]);
 
             let Continue(Some(awaited)) = progress else { panic!("{progress:?}") };
             assert!(awaited.starts_with(start), "{awaited}");
@@ -261,7 +260,7 @@ mod tests {
         for (field, fails) in [("pendingRequests", true), ("grants", true), ("credentialURL", false)] {
             let tenant = json!({"status": {field: 3}});
 
-            let progress = Tracker::default().update(&[Reading::of_tenant(&tenant, None)]);
+            let progress = Tracker::default().update(&[Reading::of_tenant(&tenant)]);
 
             assert_eq!(progress.is_break(), fails, "{field}: {progress:?}");
         }

@@ -72,6 +72,12 @@ pub(super) fn warning(kind: Kind, object: &Value) -> Option<String> {
     Some(format!("the revocation {value:?}{place} is not done, and {MAY_STILL_WORK}."))
 }
 
+/// The warning for a `revoke` request on a Tenant's Database, from the Tenant's status alone.
+pub(super) fn of_unread_database(tenant: &Value) -> Option<String> {
+    let value = TenantView::of(tenant).parsed.status.database_requests?.revoke?;
+    Some(format!("the revocation {value:?} on its PostgreSQLDatabase is not done, and {MAY_STILL_WORK}."))
+}
+
 /// The [`warning`], unless a condition gives it already.
 pub(super) fn unreported(kind: Kind, object: &Value) -> Option<String> {
     if reported(kind, object) == Some(Stage::Requested) { None } else { warning(kind, object) }

@@ -6,11 +6,10 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-use super::freshness::Freshness;
 use super::requests::{Reading, Tracker};
 use super::restarts::lacks_taken_key;
 use super::subject::Subject;
-use super::{controller, grants, listed};
+use super::{controller, freshness, grants, listed};
 use crate::api::Kind;
 use crate::api::conditions::{ConditionStatus, PodsCondition, TenantReason};
 use crate::api::names::TENANT_UID_LABEL;
@@ -23,6 +22,8 @@ use crate::cli::view::{DatabaseView, TenantView};
 use crate::rules::facts::{Lookup, ReadFailure};
 
 const PAUSE: Duration = Duration::from_secs(1);
+const UNREPORTED: &str =
+    "does not show the requests on its Database; ask a cluster administrator to upgrade the controller";
 
 /// Polls until nothing is pending or the timeout expires. Returns the last objects read, and whether the wait succeeded.
 pub(super) fn wait(
@@ -119,13 +120,8 @@ fn awaited(
 
     let contracts = contracts(subjects);
     let mut round = listed::Round::new(server);
-    for contract in &contracts {
-        let awaited = match Freshness::of(server, contract) {
-            Freshness::Fresh(written) => round.awaited(&contract.object, written),
-            Freshness::Unread(failure) => Err(failure),
-            stale @ Freshness::Stale => Ok(stale.doubt(contract)),
-        };
-        match awaited {
+    for (contract, verdict) in contracts.iter().zip(freshness::check(server, &contracts)) {
+        match if verdict == Ok(None) { round.awaited(&contract.object) } else { verdict } {
             Ok(None) => {}
             Ok(awaited) => return Ok(awaited),
             Err(failure) => {
@@ -214,19 +210,19 @@ fn awaited_password(
 
     let mut undelivered = None;
     for tenant in &tenants {
-        let view = TenantView::of(tenant);
-        let database = match view.recorded_database() {
-            Some(name) => if_visible(server.get(Kind::PostgreSQLDatabase, None, name))?,
-            None => None,
-        };
-        readings.push(Reading::of_tenant(tenant, database.as_ref()));
-        let Some(database) = database else { continue };
+        readings.push(Reading::of_tenant(tenant));
+        let tenant = TenantView::of(tenant);
+        let Some(name) = tenant.recorded_database() else { continue };
+        // The Database itself also shows a request that the controller has not seen yet.
+        let database = if_visible(server.get(Kind::PostgreSQLDatabase, None, name))?;
+        readings.extend(database.as_ref().map(Reading::of_database));
 
-        readings.push(Reading::of_database(&database));
-        let DatabaseView { target, parsed, .. } = DatabaseView::of(&database);
-        if parsed.status.answered().is_pending(&view.status.answered_of_database()) {
-            undelivered = Some(format!("the new password of {target} is not delivered"));
-        }
+        let read = database.map(|it| DatabaseView::of(&it).undelivered_requests(&tenant.status));
+        undelivered = match read.or(tenant.parsed.status.database_requests) {
+            Some(requests) if requests.is_empty() => continue,
+            Some(_) => Some(format!("the new password for {} is not delivered", tenant.target)),
+            None => Some(format!("{} {UNREPORTED}", tenant.target)),
+        };
     }
 
     Ok(requests.update(&readings).map_break(Failure::stopped).map_continue(|awaited| awaited.or(undelivered)))

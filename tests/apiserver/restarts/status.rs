@@ -1,6 +1,7 @@
 //! Tests that `covenant status` succeeds only if the listed workloads work.
 
 use harness::controller::Controller;
+use harness::manual::blocks;
 use harness::program::covenant;
 use harness::{Finished as _, eventually};
 use serde_json::{Value, json};
@@ -100,7 +101,7 @@ fn the_wait_for_a_cron_job_ends_with_its_last_old_run() {
     app.report(&old, &json!({"running": {"startedAt": LONG_AGO}}));
     app.write(&json!({"stringData": {"password": "second"}}));
     let name = old["metadata"]["name"].as_str().unwrap();
-    app.assert_waits_for(&format!("/web has the Pod {name}, which is older than the Secret"));
+    app.assert_waits_for(&format!("/web has the Pod {name}, which may still run with the old Secret"));
 
     next_second();
     app.kubectl("create job later --from=cronjob/web").success();
@@ -112,6 +113,69 @@ fn the_wait_for_a_cron_job_ends_with_its_last_old_run() {
         &json!({"status": {"phase": "Succeeded"}}),
     );
     app.status(&["--wait=2m"]).assert_code(0);
+
+    app.write(&json!({"metadata": {"labels": {"release": "2"}}}));
+    app.status(&["--wait=0s"]).assert_code(0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_key_that_only_a_job_takes_is_awaited_and_restarts_nothing() {
+    let app = Application::restartable();
+    let pod_with = |key: &str| {
+        let variable = json!({"name": "V", "valueFrom": {"secretKeyRef": {"name": "web", "key": key}}});
+        json!({"containers": [{"name": "web", "image": "web", "env": [variable]}]})
+    };
+    app.set_key("token", "first");
+    app.change_deployment(&json!({"template": {"spec": pod_with("password")}}));
+    next_second();
+    app.start_pod(&next_second());
+    app.until_rolled_out();
+
+    let mut pod = pod_with("token");
+    pod["restartPolicy"] = json!("Never");
+    app.cluster.create(&json!({"apiVersion": "batch/v1", "kind": "Job",
+        "metadata": {"name": "migrate", "namespace": app.namespace}, "spec": {"template": {"spec": pod}}}));
+    app.start_pod(&next_second());
+    app.change_contract(&json!({"requiredKeys": [{"name": "password", "required": false}], "workloadRefs": [
+        {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"},
+        {"apiVersion": "batch/v1", "kind": "Job", "name": "migrate"}]}));
+    let earlier = app.start_controller(&app.flags());
+    app.status(&["--wait=2m"]).assert_code(0);
+
+    // An earlier release has no record for Jobs.
+    earlier.kill();
+    let content = json!({"jobsFingerprint": null, "jobsKnownSince": null});
+    app.cluster.patch("sctr", &app.namespace, "web/status", &json!({"status": {"content": content}}));
+    app.assert_waits_for("/migrate has the Pod");
+    let _upgraded = app.start_controller(&app.flags());
+    app.status(&["--wait=2m"]).assert_code(0);
+
+    app.write(&json!({"metadata": {"labels": {"release": "2"}}}));
+    app.status(&["--wait=0s"]).assert_code(0);
+
+    let status = app.write(&json!({"stringData": {"token": "second"}}));
+    app.assert_waits_for("/migrate has the Pod");
+    assert!(status["content"]["changedTime"].is_null(), "{status:#}");
+    assert_eq!(status["workloads"][0]["reason"], "AllPodsCurrent");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_recipe_of_a_rotation_does_not_wait_for_pods_that_are_older_than_the_contract() {
+    let app = Application::restartable();
+    let _controller = Controller::start(&app.namespace, &app.flags());
+    let recipe = blocks(include_str!("../../../docs/databases/rotate.md"));
+    let step =
+        recipe.iter().find_map(|(_, text)| text.strip_prefix("kubectl apply -f orders-contract.yaml\n"));
+
+    for line in step.unwrap().replace("orders", "web").replace('\'', "").lines() {
+        app.kubectl(line.strip_prefix("kubectl ").unwrap()).success();
+    }
+
+    app.assert_waits_for("PodsCurrent of");
+    let status = app.write(&json!({"stringData": {"password": "second"}}));
+    assert_eq!(status["content"]["restarts"], true, "the first rotation is a change");
 }
 
 #[test]
@@ -156,7 +220,29 @@ fn status_fails_for_a_blocked_restart_and_for_a_secret_that_no_controller_has_se
     app.until_pods_current("False", "PodsOutdated");
     app.status(&[]).assert_code(0);
 
+    let labels = json!({"app": "ledger"});
+    app.cluster.create(&json!({"apiVersion": "apps/v1", "kind": "StatefulSet",
+        "metadata": {"name": "ledger", "namespace": app.namespace},
+        "spec": {"updateStrategy": {"type": "OnDelete"}, "selector": {"matchLabels": labels},
+            "template": {"metadata": {"labels": labels}, "spec": {
+                "containers": [{"name": "web", "image": "web", "envFrom": [{"secretRef": {"name": "web"}}]}]}}}}));
+    app.start_pod(LONG_AGO);
+    app.change_contract(
+        &json!({"workloadRefs": [{"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "ledger"}]}),
+    );
+    app.until_message("OnDelete");
+    app.status(&[]).assert_code(0).assert_prints("(RestartBlocked)");
+
+    // A release would roll this mistake out.
+    app.write(&json!({"stringData": {"password": "changeme"}}));
+    app.status(&[]).assert_code(1).assert_prints("is Ready, but PodsCurrent is False (RestartBlocked)");
+    app.write(&json!({"stringData": {"password": "third"}}));
+    let list = || covenant(app.cluster.kubeconfig(), &["status", "-n", &app.namespace], "");
+    list().assert_code(0);
+
     controller.kill();
     app.kubectl("delete secret web").success();
-    app.status(&[]).assert_code(1).assert_stderr_has("has not seen the latest Secret version");
+    for run in [app.status(&[]), list()] {
+        run.assert_code(1).assert_stderr_has("has not seen the latest Secret version");
+    }
 }

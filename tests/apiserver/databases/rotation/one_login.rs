@@ -7,7 +7,7 @@ use std::time::Duration;
 use harness::environment::Command;
 use harness::fault::{Fault, Gate, Request};
 use harness::lab::{DATABASE, TENANT, message, ready_reason};
-use harness::program::run;
+use harness::program::{covenant, run};
 use harness::world::fixtures::import;
 use harness::world::{World, new_database};
 use harness::{Finished as _, binary, eventually, wait_until};
@@ -120,12 +120,14 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
         run(Command::new(binary("covenant")).args(arguments).env("KUBECONFIG", kubeconfig), "")
     };
     assert_eq!(wait(lab.cluster().kubeconfig()).code, 0);
+    eventually("the team's role is in force", || (wait(&team).code == 0).then_some(()));
 
     world.server.stop().unwrap();
     kubectl(&format!("annotate pgdb {database} database.ayatori.ddupan.top/rotate=1"), None);
     let output = wait(lab.cluster().kubeconfig());
     output.assert_code(1).assert_stderr_has("the new password");
-    assert_eq!(wait(&team).code, 0, "the permission to read Databases is optional");
+    lab.until(TENANT, "shop", "the request", |shop| shop["status"]["databaseRequests"]["rotate"] == "1");
+    wait(&team).assert_code(1).assert_stderr_has("is not delivered");
 
     let is_delivery = |write: &Request| {
         write.target.contains("/secrets/main-shop-postgresql") && !write.target.contains("dryRun")
@@ -134,8 +136,9 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     world.server.restart().unwrap();
     world.until_answered(DATABASE, &database, "rotation", "1");
     lab.until_reason(TENANT, "shop", "DeliveryPending");
-    let output = wait(lab.cluster().kubeconfig());
-    output.assert_code(1).assert_stderr_has("is not delivered");
+    for kubeconfig in [lab.cluster().kubeconfig(), &team] {
+        wait(kubeconfig).assert_code(1).assert_stderr_has("is not delivered");
+    }
     let wait_for_tenant =
         |limit: &str| world.run_covenant(&["status", "pgt/shop", "-n", &lab.namespace, "--wait", limit]);
     let output = wait_for_tenant("0s");
@@ -143,8 +146,21 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     lab.proxy.clear();
     assert_eq!(wait_for_tenant("2m").code, 0);
     assert!(world.logs_in(&world.secret("shop")));
-    let output = wait(lab.cluster().kubeconfig());
-    output.assert_code(1).assert_stderr_has("has not seen the latest Secret");
+    wait(&team).assert_code(1).assert_stderr_has("has not seen the latest Secret");
+
+    world.server.stop().unwrap();
+    world.annotate(DATABASE, &database, "revoke", "2");
+    lab.until(TENANT, "shop", "the request", |shop| shop["status"]["databaseRequests"]["revoke"] == "2");
+    covenant(&team, &["status", "pgt/shop", "-n", &lab.namespace], "")
+        .assert_code(1)
+        .assert_prints("its revocation is not done");
+
+    // An earlier release does not show the Database's requests.
+    lab.proxy.on_writes(usize::MAX, Fault::Answer(503), |write| write.target.contains("/postgresqltenants/"));
+    lab.cluster().patch("pgt", &lab.namespace, "shop/status", &json!({"status": {"databaseRequests": null}}));
+    wait(&team).assert_code(1).assert_stderr_has("upgrade the controller");
+    lab.proxy.clear();
+    world.server.restart().unwrap();
     kubectl("delete sctr/shop", None);
 }
 

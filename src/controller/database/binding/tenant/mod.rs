@@ -145,15 +145,17 @@ impl<'a> Planner<'a> {
         self.claims.as_ref().is_some_and(|claims| claims.iter().all(|claim| claim.state == ClaimState::Held))
     }
 
-    /// The policy of the Database that `status` names, if that Database is bound to the Tenant.
-    fn reclaim_policy(&self, status: &PostgreSQLTenantStatus) -> Option<String> {
-        let uid = &status.database_ref.as_ref()?.uid;
-        let database = self.assigned_databases.iter().find(|database| database.metadata.uid == *uid)?;
-        Some(database.reclaim_policy.as_str().to_owned())
+    /// Copies what a team may not read from the Database that `status` names, if that Database is bound to the Tenant.
+    fn copy_from_database(&self, status: &mut PostgreSQLTenantStatus) {
+        let uid = status.database_ref.as_ref().map(|recorded| &recorded.uid);
+        let database = self.assigned_databases.iter().find(|database| Some(&database.metadata.uid) == uid);
+        status.reclaim_policy = database.map(|database| database.reclaim_policy.as_str().to_owned());
+        let delivered = database.filter(|_| status.binding.is_some());
+        status.database_requests = Some(delivered.map_or_default(|it| it.undelivered_requests(status)));
     }
 
     /// Plans the write of the Tenant's status, unless it is unchanged. It completes `fields` with the progress of any
-    /// password requests and with the Database's reclaim policy.
+    /// password requests and with the copies from the Database.
     fn report(
         &self,
         step: StepName,
@@ -162,7 +164,7 @@ impl<'a> Planner<'a> {
         ready: Ready<TenantReason>,
     ) -> Step {
         let (mut fields, ready) = rotation::add_request_progress(self, fields, ready);
-        fields.reclaim_policy = self.reclaim_policy(&fields);
+        self.copy_from_database(&mut fields);
         // Only a bound Tenant gets the ServerReachable condition.
         let is_bound = fields.database_ref.is_some();
         let server = if is_bound { &self.context.observation } else { &Observation::NotObserved };

@@ -156,10 +156,9 @@ const fn phase_for_verdict(verdict: &ReadyVerdict) -> TenantPhase {
 
 /// Plans the status write when it is unknown whether the Tenant is Ready. If the last check of the server failed, and the
 /// phase shows no working Secret, Ready reports that error. Otherwise, unless the server is silent, the stored Ready condition
-/// is kept, and only the reclaim policy and RotationComplete are updated.
+/// is kept, and only the copies from the Database and RotationComplete are updated.
 fn report_unknown(planner: &Planner<'_>, database: &Database) -> Step {
     let tenant = planner.tenant;
-    let fields = bound_fields(planner, database);
     let failure = match &planner.context.observation {
         Observation::Unreachable { message } => {
             let (reason, _) = evaluate::explain_unverified(planner, database);
@@ -172,6 +171,7 @@ fn report_unknown(planner: &Planner<'_>, database: &Database) -> Step {
     // In the phase Provisioning, only an extension or the access to a shared database is missing.
     let has_working_secret = matches!(tenant.phase(), Some(TenantPhase::Ready | TenantPhase::Provisioning));
     if !has_working_secret && let Some((reason, cause)) = failure {
+        let fields = bound_fields(planner, database);
         let ready = Ready::no(reason, texts::not_verified(cause));
         return planner.report(StepName::ReportStatus, TenantPhase::Bound, fields, ready);
     }
@@ -187,11 +187,9 @@ fn report_unknown(planner: &Planner<'_>, database: &Database) -> Step {
         );
     }
 
-    let status = PostgreSQLTenantStatus {
-        reclaim_policy: planner.reclaim_policy(&fields),
-        conditions: rotation::conditions(planner, database, &tenant.status),
-        ..tenant.status.clone()
-    };
+    let mut status = tenant.status.clone();
+    status.conditions = rotation::conditions(planner, database, &status);
+    planner.copy_from_database(&mut status);
     tenant.write_status(StepName::ReportStatus, status)
 }
 
