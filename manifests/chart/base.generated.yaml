@@ -2643,6 +2643,31 @@ crds/secretcontracts.yaml: |
                         different fingerprints in another contract or after another change.
                       maxLength: 128
                       type: string
+                    guesses:
+                      description: >-
+                        The likely mistakes and final line breaks in the values. One blocks a restart
+                        only if a Pod has a value without it.
+                      items:
+                        description: Something about the value of one key that is often a mistake.
+                        properties:
+                          key:
+                            description: The key in the Secret's data.
+                            maxLength: 253
+                            type: string
+                          kind:
+                            description: The kind of mistake, such as `LineBreak` or `Placeholder`.
+                            maxLength: 64
+                            type: string
+                          since:
+                            description: >-
+                              Since when each value of the key has had it. Absent if the controller has seen
+                              no value without it.
+                            format: date-time
+                            type: string
+                        type: object
+                      maxItems: 256
+                      type: array
+                      x-kubernetes-list-type: atomic
                     ignoredChangedTime:
                       description: When an ignored key last changed.
                       format: date-time
@@ -2953,6 +2978,13 @@ crds/secretcontracts.yaml: |
                         description: >-
                           When the pending restart stopped being blocked. If it waits for a rollout that
                           Covenant did not start, that wait is measured from this time.
+                        format: date-time
+                        type: string
+                      unprovenSince:
+                        description: >-
+                          The time of the earliest change to the Secret with which no Pod has stayed
+                          ready yet. If someone else replaces the Pods, the workloads listed later wait for
+                          that.
                         format: date-time
                         type: string
                       waitingSince:

@@ -25,7 +25,6 @@ pub(crate) struct Terminating {
 /// The default means that the Pods were not listed, and is evidence of nothing. A terminating Pod counts only for the two
 /// fields that say so.
 #[derive(Clone, Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "the facts are independent of each other")]
 pub(crate) struct Evidence {
     /// How many Pods are ready. `None` if the Pods were not listed.
     ready: Option<usize>,
