@@ -3,10 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use super::steps::{Content, Step};
-use super::untidy::world::{self as untidy_world, Password, Read, Trouble, WEB, WORKER};
-use super::world::{AUDIT, Kind, PASSWORD, Setting, Workload};
-use super::{EPISODES, SEEDS, draw, is_tidy, is_untidy, parse_seeds, unprobed, untidy};
+use super::common::{Kind, Password, WEB, WORKER};
+use super::tidy::draw;
+use super::tidy::steps::{Content, Step};
+use super::tidy::world::{AUDIT, PASSWORD, Setting};
+use super::untidy::world::{self as untidy_world, Read, Trouble};
+use super::{SEEDS, is_tidy, is_untidy, parse_seeds, unprobed, untidy};
 
 /// Describes a step without the names of its objects.
 fn kind(step: Step) -> String {
@@ -14,7 +16,7 @@ fn kind(step: Step) -> String {
         Step::Write(_, key, content) => format!("{content:?} {key}"),
         Step::CreateSecret(_, token) => format!("a late Secret whose token is {token:?}"),
         Step::TurnOn(_, setting) | Step::TurnOff(_, setting) => format!("{setting:?}"),
-        Step::Release(name) => format!("a release of a {:?}", Workload::named(name).kind),
+        Step::Release(name) => format!("a release of a {:?}", Kind::of(name)),
         Step::StopLeader(_) | Step::ReplaceLeader(_) => format!("{step:?}"),
         _ => format!("{step:?}").split('(').next().unwrap().to_owned(),
     }
@@ -52,7 +54,7 @@ fn kinds(seeds: impl IntoIterator<Item = u64>) -> BTreeSet<String> {
             kinds.extend(steps.into_iter().map(|step| format!("without probes, {step:?}")));
             continue;
         }
-        let (world, steps) = draw::run(seed, EPISODES);
+        let (world, steps) = draw::run(seed);
         kinds.insert(format!("{} restarts at once", world.limits.at_once));
         kinds.extend(steps.into_iter().map(kind));
     }
@@ -70,14 +72,14 @@ fn the_default_seeds_have_every_kind_of_step() {
 #[test]
 fn default_seeds_begin_with_a_stuck_deployment_and_with_a_forgotten_contract() {
     let seeds = parse_seeds(SEEDS).into_iter().filter(|seed| is_tidy(*seed));
-    let runs: Vec<_> = seeds.map(|seed| draw::run(seed, EPISODES)).collect();
+    let runs: Vec<_> = seeds.map(draw::run).collect();
     let changes_while_stuck = runs.iter().any(|(world, steps)| {
         let [Step::Write(secret, _, Content::Wrong), Step::Settle, Step::Write(..), Step::Settle, ..] =
             steps[..]
         else {
             return false;
         };
-        let mut kinds = world.contracts[secret].workloads.iter().map(|name| Workload::named(name).kind);
+        let mut kinds = world.contracts[secret].workloads.iter().map(|name| Kind::of(name));
         kinds.next() == Some(Kind::Deployment)
             && kinds.next() == Some(Kind::StatefulSet)
             && world.limits.delay_seconds > 2
@@ -100,7 +102,7 @@ fn default_seeds_begin_with_a_stuck_deployment_and_with_a_forgotten_contract() {
 fn a_default_seed_begins_with_a_revocation_beside_an_old_violation() {
     let mut seeds = parse_seeds(SEEDS).into_iter().filter(|seed| is_tidy(*seed));
     let is_covered = seeds.any(|seed| {
-        let (_, steps) = draw::run(seed, EPISODES);
+        let (_, steps) = draw::run(seed);
         matches!(steps[..], [Step::TurnOn(contract, Setting::StrictToken), _, Step::Revoke(secret), Step::Settle, ..]
             if contract == secret)
     });

@@ -1,136 +1,233 @@
-//! A stand-in for the kubelet. It starts Pods, and records what each has read.
+//! A stand-in for the scheduler and the kubelets. It runs the Pods for which there is room, and records what each has read.
 //!
-//! It runs on the thread that writes the Secrets, so a Pod's start is either before a write or after it.
+//! It runs on the thread that writes the Secrets, so a container's start is either before a write or after it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::fmt::Debug;
 
 use covenant::process::clock;
 use harness::Cluster;
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
-use super::diary::is_clearly_before;
+use super::common::Name;
 use super::scene::{Pod, Scene};
-use super::world::{Name, Secret, Workload, World};
 
-const SHUTDOWN: Duration = Duration::from_secs(2);
+const SLOW_START: SignedDuration = SignedDuration::from_secs(4);
+const TIME_TO_CRASH: SignedDuration = SignedDuration::from_secs(1);
+const BACK_OFF: SignedDuration = SignedDuration::from_secs(2);
 
-/// What a running container has read at its start.
-pub struct Reading {
-    pub pod: String,
-    pub started: Timestamp,
-    pub secrets: BTreeMap<Name, Secret>,
-}
+/// What a world tells the kubelet about its Pods. Each has a container `app`.
+pub trait FakeApps {
+    /// What a container reads from the Secrets when it starts.
+    type Content: Clone + Debug + PartialEq;
 
-impl Reading {
-    /// Whether the Pod has another value for `key` than `secret`, and started more than a second before that was written.
-    pub fn lacks(&self, secret: &Secret, key: Name) -> bool {
-        self.secrets[secret.name].value(key) != secret.value(key)
-            && secret.written.get(key).is_some_and(|written| is_clearly_before(self.started, *written))
+    fn content(&self, workload: Name) -> Self::Content;
+
+    /// How `app` fares with the content that it has read. That can change while it runs.
+    fn fate(&self, workload: Name, content: &Self::Content) -> Fate;
+
+    /// For how many Pods the nodes have room.
+    fn room(&self, _workload: Name) -> usize {
+        usize::MAX
+    }
+
+    /// Whether a second container reads the Secrets too. That one never crashes.
+    fn has_proxy(&self, _workload: Name) -> bool {
+        false
+    }
+
+    /// How long a Pod with a finalizer stays terminating.
+    fn shutdown(&self) -> SignedDuration {
+        SignedDuration::ZERO
     }
 }
 
-/// Each of its maps is by the Pods' UIDs.
-#[derive(Default)]
-pub struct FakeKubelet {
-    readings: BTreeMap<String, Reading>,
-    /// Why a container does not run.
-    waiting: BTreeMap<String, &'static str>,
-    unready: BTreeSet<String>,
-    terminating: BTreeMap<String, Instant>,
-    stopped: BTreeSet<String>,
+/// A container that does not run reads the Secrets again at its next attempt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Fate {
+    Works,
+    /// It takes some seconds to become ready.
+    StartsSlowly,
+    StaysUnready,
+    /// A Secret or a key is missing.
+    CannotStart,
+    CrashesAtOnce,
+    /// It is ready until it crashes. On a busy machine, the report of the crash could come after `minReadySeconds`. So the Pod
+    /// claims to be ready since a later time. Without that field, it is still available at once.
+    CrashesBeforeAvailable,
 }
 
-impl FakeKubelet {
-    /// Starts each container that can start, and ends those that have had their time to shut down.
-    pub fn work(&mut self, cluster: &Cluster, namespace: &str, scene: &Scene, world: &World) {
+/// A container's attempt to start.
+#[derive(Clone, Debug)]
+pub struct Start<C> {
+    pub content: C,
+    pub time: Timestamp,
+}
+
+/// The containers of a Pod that has a node.
+#[derive(Debug)]
+pub struct Containers<C> {
+    /// The last attempt, also if it has failed.
+    pub app: Start<C>,
+    pub proxy: Option<Start<C>>,
+    pub is_running: bool,
+    pub is_ready: bool,
+    /// How often `app` has crashed after it ran.
+    pub crashes: usize,
+    next_attempt: Timestamp,
+    /// The `lastTransitionTime` of the condition Ready.
+    transition: Timestamp,
+}
+
+/// Pods are known by their UIDs.
+pub struct FakeKubelet<C> {
+    pub containers: BTreeMap<String, Containers<C>>,
+    /// The first attempt of each Pod with each content that does not work.
+    pub failures: Vec<(Pod, Start<C>)>,
+    /// The Pod of each workload whose node is dead.
+    pub dead: BTreeMap<Name, String>,
+    reported: BTreeMap<String, Value>,
+    terminating: BTreeMap<String, Timestamp>,
+    ended: BTreeSet<String>,
+}
+
+impl<C: Clone + PartialEq> FakeKubelet<C> {
+    pub const fn new() -> Self {
+        Self {
+            containers: BTreeMap::new(),
+            failures: Vec::new(),
+            dead: BTreeMap::new(),
+            reported: BTreeMap::new(),
+            terminating: BTreeMap::new(),
+            ended: BTreeSet::new(),
+        }
+    }
+
+    /// Ends the Pods that have had their time to shut down, runs the others, and reports what has changed.
+    pub fn work(
+        &mut self,
+        cluster: &Cluster,
+        namespace: &str,
+        scene: &Scene,
+        apps: &impl FakeApps<Content = C>,
+    ) {
         for pod in scene.pods.values() {
+            if self.is_dead(pod) {
+                continue;
+            }
+
             let path = format!("/api/v1/namespaces/{namespace}/pods/{}", pod.name);
             if pod.is_terminating {
-                let since = self.terminating.entry(pod.uid.clone()).or_insert_with(Instant::now);
-                if since.elapsed() > SHUTDOWN && self.stopped.insert(pod.uid.clone()) {
+                let since = *self.terminating.entry(pod.uid.clone()).or_insert_with(clock::now);
+                if since + apps.shutdown() <= clock::now() && self.ended.insert(pod.uid.clone()) {
                     patch(cluster, &path, &json!({"metadata": {"uid": pod.uid, "finalizers": null}}));
                 }
-            } else if !self.readings.contains_key(&pod.uid)
-                && let Some(status) = self.start(pod, world)
+            } else if let Some(status) = self.run(pod, scene, apps)
+                && self.reported.get(&pod.uid) != Some(&status)
             {
-                patch(
-                    cluster,
-                    &format!("{path}/status"),
-                    &json!({"metadata": {"uid": pod.uid}, "status": status}),
-                );
+                let change = json!({"metadata": {"uid": pod.uid}, "status": status});
+                patch(cluster, &format!("{path}/status"), &change);
+                self.reported.insert(pod.uid.clone(), status);
             }
         }
     }
 
-    /// Tries to start a Pod's container. Returns the Pod's status, unless that stays as it is.
-    fn start(&mut self, pod: &Pod, world: &World) -> Option<Value> {
-        let workload = Workload::named(pod.workload);
-        let secrets = || workload.secrets.iter().map(|(name, _)| &world.secrets[name]);
-        if !secrets().all(|secret| workload.can_start_with(secret)) {
-            return self.wait(pod, "Pending", "CreateContainerConfigError");
-        }
-        let is_wrong = secrets().any(Secret::has_wrong_password);
-        if is_wrong && workload.crashes {
-            return self.wait(pod, "Running", "CrashLoopBackOff");
-        }
-        if is_wrong {
-            self.unready.insert(pod.uid.clone());
-        }
-        self.waiting.remove(&pod.uid);
-        let started = clock::now();
-        let reading = Reading { pod: pod.name.clone(), started, secrets: world.secrets.clone() };
-        self.readings.insert(pod.uid.clone(), reading);
-        let second = Timestamp::from_second(started.as_second()).unwrap();
-        Some(status("Running", &json!({"running": {"startedAt": second}}), !is_wrong))
-    }
-
-    fn wait(&mut self, pod: &Pod, phase: &str, reason: &'static str) -> Option<Value> {
-        if self.waiting.insert(pod.uid.clone(), reason) == Some(reason) {
+    /// Runs a Pod if it has a node or finds one, and returns its status.
+    fn run(&mut self, pod: &Pod, scene: &Scene, apps: &impl FakeApps<Content = C>) -> Option<Value> {
+        let workload = pod.workload;
+        if !self.containers.contains_key(&pod.uid)
+            && self.placed(scene, workload).len() >= apps.room(workload)
+        {
             return None;
         }
-        Some(status(phase, &json!({"waiting": {"reason": reason}}), false))
+
+        let now = clock::now();
+        let start = || Start { content: apps.content(workload), time: now };
+        let containers = self.containers.entry(pod.uid.clone()).or_insert_with(|| Containers {
+            app: start(),
+            proxy: apps.has_proxy(workload).then(start),
+            is_running: false,
+            is_ready: false,
+            crashes: 0,
+            next_attempt: now,
+            transition: now,
+        });
+        let is_starting = !containers.is_running && containers.next_attempt <= now;
+        if is_starting {
+            containers.app = start();
+        }
+
+        let fate = apps.fate(workload, &containers.app.content);
+        if is_starting {
+            containers.is_running = !matches!(fate, Fate::CannotStart | Fate::CrashesAtOnce);
+            let is_known = self
+                .failures
+                .iter()
+                .any(|(it, start)| it.uid == pod.uid && start.content == containers.app.content);
+            if !matches!(fate, Fate::Works | Fate::StartsSlowly) && !is_known {
+                self.failures.push((pod.clone(), containers.app.clone()));
+            }
+        }
+
+        containers.meet(fate, now);
+        Some(containers.status(fate))
     }
 
-    /// What a Pod has read, if its container runs.
-    pub fn reading(&self, pod: &Pod) -> Option<&Reading> {
-        if pod.is_running { self.readings.get(&pod.uid) } else { None }
+    /// The Pods of a workload that have a live node, and are not terminating.
+    pub fn placed<'a>(&'a self, scene: &'a Scene, workload: Name) -> Vec<(&'a Pod, &'a Containers<C>)> {
+        let alive = scene.pods_of(workload).filter(|pod| !pod.is_terminating && !self.is_dead(pod));
+        alive.filter_map(|pod| Some((pod, self.containers.get(&pod.uid)?))).collect()
     }
 
-    /// What the running Pods of a workload have read, without those that are terminating.
-    pub fn readings(&self, scene: &Scene, workload: Name) -> Vec<&Reading> {
-        scene
-            .pods_of(workload)
-            .filter(|pod| !pod.is_terminating)
-            .filter_map(|pod| self.reading(pod))
-            .collect()
-    }
-
-    /// Whether a Pod cannot become ready with the Secrets as they are, or as it has read them.
-    pub fn is_failing(&self, pod: &Pod) -> bool {
-        !pod.is_terminating && (self.waiting.contains_key(&pod.uid) || self.unready.contains(&pod.uid))
-    }
-
-    pub fn has_read_wrong_password(&self, pod: &Pod) -> bool {
-        self.unready.contains(&pod.uid)
-    }
-
-    pub fn starts(&self) -> usize {
-        self.readings.len()
-    }
-
-    pub fn last_start(&self) -> Timestamp {
-        self.readings.values().map(|reading| reading.started).max().unwrap()
+    fn is_dead(&self, pod: &Pod) -> bool {
+        self.dead.get(pod.workload) == Some(&pod.uid)
     }
 }
 
-fn status(phase: &str, state: &Value, is_ready: bool) -> Value {
-    json!({"phase": phase, "conditions": [{"type": "Ready", "status": if is_ready { "True" } else { "False" }}],
-        "containerStatuses": [{"name": "app", "state": state, "ready": is_ready}]})
+impl<C> Containers<C> {
+    /// Lets `app` crash, become ready or become unready, if the time has come.
+    fn meet(&mut self, fate: Fate, now: Timestamp) {
+        let age = now.duration_since(self.app.time);
+        if self.is_running && fate == Fate::CrashesBeforeAvailable && age >= TIME_TO_CRASH {
+            self.is_running = false;
+            self.crashes += 1;
+            self.next_attempt = now + BACK_OFF;
+        }
+
+        let is_ready = match fate {
+            Fate::StartsSlowly => self.is_ready || age >= SLOW_START,
+            Fate::StaysUnready => false,
+            _ => self.is_running,
+        };
+        if is_ready != self.is_ready {
+            let is_postdated = is_ready && fate == Fate::CrashesBeforeAvailable;
+            self.is_ready = is_ready;
+            self.transition = if is_postdated { now + SignedDuration::from_hours(1) } else { now };
+        }
+    }
+
+    fn status(&self, fate: Fate) -> Value {
+        let second = |time: Timestamp| Timestamp::from_second(time.as_second()).unwrap();
+        let running = |start: &Start<C>| json!({"running": {"startedAt": second(start.time)}});
+        let (phase, state) = match fate {
+            _ if self.is_running => ("Running", running(&self.app)),
+            Fate::CannotStart => ("Pending", json!({"waiting": {"reason": "CreateContainerConfigError"}})),
+            _ => ("Running", json!({"waiting": {"reason": "CrashLoopBackOff"}})),
+        };
+
+        let app =
+            json!({"name": "app", "state": state, "ready": self.is_ready, "restartCount": self.crashes});
+        let proxy =
+            self.proxy.iter().map(|start| json!({"name": "proxy", "state": running(start), "ready": true}));
+        let statuses: Value = [app].into_iter().chain(proxy).collect();
+        let ready = json!({"type": "Ready", "status": if self.is_ready { "True" } else { "False" },
+            "lastTransitionTime": second(self.transition)});
+        json!({"phase": phase, "conditions": [ready], "containerStatuses": statuses})
+    }
 }
 
-pub fn patch(cluster: &Cluster, path: &str, change: &Value) {
+fn patch(cluster: &Cluster, path: &str, change: &Value) {
     let answer = cluster.patch_path(path, change);
     // The Pod may be gone, or a StatefulSet may have replaced it under the same name.
     let is_replaced = answer.body["message"].as_str().is_some_and(|it| it.to_lowercase().contains("uid"));

@@ -10,8 +10,14 @@ use harness::wait_until;
 use serde_json::json;
 
 use super::Stage;
-use super::steps::End;
-use super::world::Limits;
+use super::common::Limits;
+
+/// How a leader ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum End {
+    Shutdown,
+    Crash,
+}
 
 /// Gives the controller's account what it has in `covenant-system`.
 pub fn install(stage: &Stage, namespace: &str) {

@@ -1,51 +1,38 @@
 //! A model-based test of restarts. It runs random sequences of changes, faults and releases, and checks the five promises in
 //! `docs/details/restarts.md`. It uses none of the planner's code.
 //!
-//! - `world` has the Secrets, contracts and workloads, `steps` what can happen to them, and `draw` makes both from a seed.
-//! - `run` takes the steps, with the manifests in `objects`, the controllers in `leader`, and `fake_kubelet`. The API server
-//!   and the controllers of Deployments, StatefulSets and DaemonSets are real.
-//! - `diary` keeps what the test has written, and `history` what the cluster has shown, as changes of a `scene`.
-//! - `promises` checks what must never happen, and `arrival` what must happen in the end.
-//! - In that world, Pods have probes, and fail only because of a Secret. A third of the seeds runs the world in `untidy`
-//!   instead, and another third that in `unprobed`.
+//! - `tidy`, `untidy` and `unprobed` each have a world, its steps and its checks. A third of the seeds runs each.
+//! - `runner` takes the steps of any world, with the controllers in `leader`, and `fake_kubelet`. The API server and the
+//!   controllers of Deployments, StatefulSets and DaemonSets are real.
+//! - `history` keeps what the cluster has shown, as changes of a `scene`.
 
-mod arrival;
+mod common;
 mod coverage;
-mod diary;
-mod draw;
 mod fake_kubelet;
 mod history;
 mod leader;
-mod objects;
 mod patience;
-mod promises;
-mod run;
+mod random;
+mod runner;
 mod scene;
-mod steps;
+mod tidy;
 mod unprobed;
 mod untidy;
-mod world;
 
 use std::collections::BTreeSet;
-use std::fmt::Debug;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 use std::thread::ScopedJoinHandle;
 use std::time::{Duration, Instant};
 
-use covenant::process::clock;
 use harness::fault::Proxy;
 use harness::rest::Rest;
 use harness::{Cluster, ClusterGuard, admin_client};
 use serde_json::json;
 use tokio::runtime::Runtime;
 
-use run::Run;
-
-/// The default seeds. Together they have every kind of step, which `coverage` checks. A change in `draw` changes the steps
+/// The default seeds. Together they have every kind of step, which `coverage` checks. A change in a `draw` changes the steps
 /// of every seed.
 const SEEDS: &str = "8,30,128,380,492,1101,1173,1446,2244,3586,7005,15934,24891";
-const EPISODES: usize = 14;
 /// The only node. It has no kubelet.
 const NODE: &str = "fake";
 /// A run mostly waits.
@@ -70,19 +57,6 @@ fn is_tidy(seed: u64) -> bool {
 
 fn is_untidy(seed: u64) -> bool {
     seed % 3 == 1
-}
-
-/// The run of one seed. It panics when a check fails.
-trait Model {
-    type Step: Copy + Debug;
-
-    /// Creates the objects, and starts the Pods and a controller.
-    fn set_up(&mut self);
-    fn take(&mut self, step: Self::Step);
-    /// Says how much has happened.
-    fn summary(&self) -> String;
-    /// Describes the world and its Pods, for a failure.
-    fn describe(&self) -> Vec<String>;
 }
 
 /// The cluster that all runs share.
@@ -137,57 +111,14 @@ impl Stage {
     }
 }
 
-/// Runs one seed in a namespace of its own, and returns whether it passed.
 fn passes(stage: &Stage, seed: u64) -> bool {
-    let namespace = stage.cluster.create(
-        &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": format!("seed-{seed}")}}),
-    );
-    if is_untidy(seed) {
-        let (world, steps) = untidy::draw::run(seed);
-        take_all(stage, seed, untidy::run::Run::new(stage, &namespace, world), &steps)
-    } else if is_tidy(seed) {
-        let (world, steps) = draw::run(seed, EPISODES);
-        take_all(stage, seed, Run::new(stage, &namespace, world), &steps)
+    if is_tidy(seed) {
+        tidy::run::Run::passes(stage, seed, tidy::draw::run(seed))
+    } else if is_untidy(seed) {
+        untidy::run::Run::passes(stage, seed, untidy::draw::run(seed))
     } else {
-        let (world, steps) = unprobed::draw::run(seed);
-        take_all(stage, seed, unprobed::run::Run::new(stage, &namespace, world), &steps)
+        unprobed::run::Run::passes(stage, seed, unprobed::draw::run(seed))
     }
-}
-
-/// Takes the steps, prints the result, and returns whether all checks passed.
-#[expect(clippy::print_stdout, reason = "shown when it fails")]
-fn take_all<M: Model>(stage: &Stage, seed: u64, mut run: M, steps: &[M::Step]) -> bool {
-    let begun = Instant::now();
-    let mut taken = Vec::new();
-    let result = catch_unwind(AssertUnwindSafe(|| {
-        run.set_up();
-        for step in steps {
-            taken.push(format!("  {:.1}  {step:?}", clock::now()));
-            run.take(*step);
-        }
-    }));
-    let Err(panic) = result else {
-        println!(
-            "seed {seed}: {} steps and {} passed in {:.0?}",
-            steps.len(),
-            run.summary(),
-            begun.elapsed()
-        );
-        return true;
-    };
-    let mut lines =
-        vec![format!("seed {seed} FAILED: {}", panic.downcast_ref::<String>().map_or("", String::as_str))];
-    lines.extend(taken);
-    lines.extend(run.describe());
-    for contract in stage.cluster.list("sctr", &format!("seed-{seed}")) {
-        let status = &contract["status"];
-        lines.push(format!("{} {} {}", contract["metadata"]["name"], status["content"], status["workloads"]));
-    }
-    lines.push(format!(
-        "replay it: COVENANT_TEST_RESTART_SEEDS={seed} cargo test --test apiserver -- --ignored restarts_keep_their_promises"
-    ));
-    println!("{}", lines.join("\n"));
-    false
 }
 
 #[test]

@@ -6,7 +6,7 @@ use covenant::api::names::SECRET_CHANGED_ANNOTATION;
 use jiff::Timestamp;
 use serde_json::Value;
 
-use super::world::{Kind, Name, Workload};
+use super::common::{AGENT, Kind, LEDGER, Name, WEB, WORKER};
 
 #[derive(Clone, Debug)]
 pub struct Pod {
@@ -92,8 +92,8 @@ impl Change {
             "Pod" => Self::Pod(pod(object)),
             "SecretContract" => Self::Contract(text(&metadata["name"]), status(&object["status"])),
             _ => {
-                let workload = Workload::named(&text(&metadata["name"]));
-                Self::Workload(workload.name, rollout(workload, object))
+                let name = workload(&metadata["name"]);
+                Self::Workload(name, rollout(Kind::of(name), object))
             }
         }
     }
@@ -105,7 +105,7 @@ fn pod(object: &Value) -> Pod {
     Pod {
         uid: text(&metadata["uid"]),
         name: text(&metadata["name"]),
-        workload: Workload::named(&text(&metadata["labels"]["app"])).name,
+        workload: workload(&metadata["labels"]["app"]),
         revision: revision(object),
         created: time(&metadata["creationTimestamp"]).unwrap(),
         restarted_for: time(&metadata["annotations"][SECRET_CHANGED_ANNOTATION]),
@@ -115,14 +115,15 @@ fn pod(object: &Value) -> Pod {
     }
 }
 
-fn rollout(workload: &Workload, object: &Value) -> Rollout {
-    let fields = match workload.kind {
+fn rollout(kind: Kind, object: &Value) -> Rollout {
+    let fields = match kind {
         Kind::DaemonSet => ["currentNumberScheduled", "updatedNumberScheduled", "numberAvailable"],
         Kind::Deployment | Kind::StatefulSet => ["replicas", "updatedReplicas", "availableReplicas"],
     };
     let [all, updated, available] = fields.map(|field| object["status"][field].as_i64().unwrap_or(0));
     let generation = object["metadata"]["generation"].as_i64().unwrap();
-    let desired = object["spec"]["replicas"].as_i64().unwrap_or(workload.replicas.into());
+    // A DaemonSet has a Pod for the only node.
+    let desired = object["spec"]["replicas"].as_i64().unwrap_or(1);
     let annotation = &object["spec"]["template"]["metadata"]["annotations"][SECRET_CHANGED_ANNOTATION];
     Rollout {
         generation,
@@ -138,7 +139,7 @@ fn status(status: &Value) -> Status {
     let mut running = BTreeMap::new();
     let mut stuck = Vec::new();
     for entry in items(&status["workloads"]) {
-        let name = Workload::named(&text(&entry["name"])).name;
+        let name = workload(&entry["name"]);
         let restart = &entry["restart"];
         if restart["state"] == "Stuck" {
             stuck.push(name);
@@ -171,6 +172,10 @@ pub fn items(list: &Value) -> &[Value] {
 
 pub fn text(value: &Value) -> String {
     value.as_str().unwrap().to_owned()
+}
+
+fn workload(name: &Value) -> Name {
+    [WEB, WORKER, LEDGER, AGENT].into_iter().find(|known| name == known).unwrap()
 }
 
 fn time(value: &Value) -> Option<Timestamp> {

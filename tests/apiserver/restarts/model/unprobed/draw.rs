@@ -1,8 +1,8 @@
 //! Generates a world without probes and its steps from a seed. Each episode begins and ends with all workloads at rest.
 
-use super::super::draw::Random;
-use super::super::world::{DB, MAIL};
-use super::world::{AGENT, LEDGER, Password, Step, WEB, WORKER, World};
+use super::super::common::{AGENT, DB, LEDGER, MAIL, Password, WEB, WORKER};
+use super::super::random::Random;
+use super::world::{Step, World};
 
 const EPISODES: usize = 3;
 
@@ -16,7 +16,7 @@ pub fn run(seed: u64) -> (World, Vec<Step>) {
             [WORKER, WEB, AGENT, LEDGER],
         ]),
         recreates: random.below(3) == 0,
-        passwords: [DB, MAIL].map(|name| (name, "first".to_owned())).into(),
+        passwords: [DB, MAIL].map(|name| (name, vec![Password::Good])).into(),
     };
 
     let mut steps = Vec::new();

@@ -2,9 +2,8 @@
 //! the Pods have read and at the workloads' specs, and never at Covenant's status.
 //!
 //! - `world` has two Secrets with a contract each, four workloads, and their manifests. `draw` makes it and its steps from a seed.
-//! - `run` takes the steps with `fake_kubelet`, and has the checks.
+//! - `run` takes the steps, and has the checks.
 
 pub mod draw;
-mod fake_kubelet;
 pub mod run;
 mod world;

@@ -1,28 +1,17 @@
 //! The Secrets, contracts and workloads of a run without probes, and their manifests.
+//!
+//! Both contracts list `web`. The other workloads take only `db`.
 
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use super::super::world::{DB, Kind, Limits, MAIL, Name, Workload};
-
-/// The Deployment that both contracts list. The other workloads take only `db`.
-pub const WEB: Name = "web";
-pub const WORKER: Name = "worker";
-pub const LEDGER: Name = "ledger";
-pub const AGENT: Name = "agent";
+use super::super::common::{self, DB, Limits, MAIL, Name, Password, WEB};
+use super::super::fake_kubelet::{FakeApps, Fate};
 
 pub const LIMITS: Limits = Limits { at_once: 2, delay_seconds: 2, interval_seconds: 0 };
 /// The size of each Deployment and of the StatefulSet. A rolling Deployment of this size gives up no Pod in advance.
 pub const REPLICAS: usize = 2;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Password {
-    Good,
-    /// It is good, and the Secret gets `revoked-at`.
-    Revoking,
-    Wrong,
-}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
@@ -44,15 +33,11 @@ pub struct World {
     pub order: [Name; 4],
     /// Whether `web` has the strategy `Recreate`.
     pub recreates: bool,
-    /// The password of each Secret.
-    pub passwords: BTreeMap<Name, String>,
+    /// Every password that each Secret has had. Elsewhere, a password is its index here.
+    pub passwords: BTreeMap<Name, Vec<Password>>,
 }
 
-pub fn is_wrong(password: &str) -> bool {
-    password.starts_with("Wrong")
-}
-
-pub fn secrets_of(workload: Name) -> &'static [Name] {
+fn secrets_of(workload: Name) -> &'static [Name] {
     if workload == WEB { &[DB, MAIL] } else { &[DB] }
 }
 
@@ -61,36 +46,40 @@ impl World {
         if contract == DB { &self.order } else { &[WEB] }
     }
 
-    pub fn contract(&self, namespace: &str, name: Name) -> Value {
-        let reference = |name: &Name| json!({"apiVersion": "apps/v1", "kind": kind(name), "name": name});
-        json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
-            "metadata": {"name": name, "namespace": namespace},
-            "spec": {"secretRef": {"name": name}, "requiredKeys": [{"name": "password"}], "rotation": {"restartOnChange": true},
-                "workloadRefs": self.workloads_of(name).iter().map(reference).collect::<Value>()}})
+    /// The password that a Secret has now.
+    pub fn password(&self, secret: Name) -> usize {
+        self.passwords[secret].len() - 1
     }
 
-    pub fn workload(&self, namespace: &str, name: Name) -> Value {
+    pub fn is_wrong(&self, secret: Name, password: usize) -> bool {
+        self.passwords[secret][password] == Password::Wrong
+    }
+
+    pub fn workload(&self, name: Name) -> Value {
         let source = |secret: &Name| json!({"prefix": secret, "secretRef": {"name": secret}});
         let container = json!({"name": "app", "image": "app", "envFrom": secrets_of(name).iter().map(source).collect::<Value>()});
-        // The node has no kubelet, and so gets taints.
-        let pod = json!({"containers": [container], "tolerations": [{"operator": "Exists"}], "automountServiceAccountToken": false});
-        let labels = json!({"app": name});
-        let mut spec = json!({"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}});
 
-        let of_kind = Workload::named(name).kind;
-        if of_kind != Kind::DaemonSet {
-            spec["replicas"] = json!(REPLICAS);
-        }
-        if of_kind == Kind::Deployment {
-            spec["progressDeadlineSeconds"] = json!(of_kind.deadline_seconds());
-        }
+        let mut object = common::workload(name, REPLICAS, &[container]);
         if name == WEB && self.recreates {
-            spec["strategy"] = json!({"type": "Recreate"});
+            object["spec"]["strategy"] = json!({"type": "Recreate"});
         }
-        json!({"apiVersion": "apps/v1", "kind": kind(name), "metadata": {"name": name, "namespace": namespace}, "spec": spec})
+        object
     }
 }
 
-pub fn kind(workload: Name) -> String {
-    format!("{:?}", Workload::named(workload).kind)
+impl FakeApps for World {
+    /// The password of each Secret that the workload takes.
+    type Content = BTreeMap<Name, usize>;
+
+    fn content(&self, workload: Name) -> Self::Content {
+        secrets_of(workload).iter().map(|secret| (*secret, self.password(secret))).collect()
+    }
+
+    fn fate(&self, _workload: Name, content: &Self::Content) -> Fate {
+        if content.iter().any(|(secret, password)| self.is_wrong(secret, *password)) {
+            Fate::CrashesBeforeAvailable
+        } else {
+            Fate::Works
+        }
+    }
 }

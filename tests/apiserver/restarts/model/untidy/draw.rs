@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use super::super::draw::Random;
-use super::super::world::Name;
-use super::world::{DEADLINE_SECONDS, LEDGER, Password, Read, Step, Trouble, WEB, WORKER, Workload, World};
+use super::super::common::{LEDGER, Name, Password, WEB, WORKER};
+use super::super::random::Random;
+use super::world::{DEADLINE_SECONDS, Read, Step, Trouble, Workload, World};
 
 const EPISODES: usize = 5;
 /// After this time, the controller repeats a failed read.

@@ -2,11 +2,10 @@
 //! refuses patches, and a busy API server. Its checks look at what the Pods have read, and never at Covenant's status.
 //!
 //! - `world` has one Secret, one contract and three workloads, with their troubles. `draw` makes it and its steps from a seed.
-//! - `run` takes the steps, with the manifests in `objects`, and `fake_nodes`.
+//! - `run` takes the steps, with the manifests in `objects`.
 //! - `outcomes` has the checks, and their exceptions.
 
 pub mod draw;
-mod fake_nodes;
 pub mod objects;
 mod outcomes;
 pub mod run;

@@ -5,11 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::super::diary::is_clearly_before;
-use super::super::scene::Scene;
-use super::super::world::Name;
-use super::fake_nodes::{Failure, FakeNodes};
-use super::world::{LEDGER, Trouble, Workload, World};
+use super::super::common::{LEDGER, Name, is_clearly_before};
+use super::super::fake_kubelet::{FakeApps as _, FakeKubelet};
+use super::super::scene::{Pod, Scene};
+use super::world::{Trouble, Workload, World};
 
 const AT_MOST_ONE: &str = "a wrong value breaks at most one workload of a contract";
 const REPLACED: &str = "a revoked password is replaced in bounded time";
@@ -32,7 +31,7 @@ pub struct Write {
 pub struct Now<'a> {
     pub world: &'a World,
     pub scene: &'a Scene,
-    pub nodes: &'a FakeNodes,
+    pub kubelet: &'a FakeKubelet<usize>,
     /// By password. The first password has no write.
     pub writes: &'a BTreeMap<usize, Write>,
 }
@@ -50,23 +49,23 @@ impl Now<'_> {
     /// An earlier workload can also fail after a later one: the later one got the value from someone else, or had the first turn
     /// because it had not finished with an earlier change.
     pub fn spread(&self) -> Option<String> {
-        let place =
-            |failure: &Failure| self.world.workloads.iter().position(|it| it.name == failure.pod.workload);
-        for later in &self.nodes.failures {
-            let write = &self.writes[&later.password];
-            if !write.has_caused(later.pod.restarted_for) || write.behind.contains(later.pod.workload) {
+        let place = |pod: &Pod| self.world.workloads.iter().position(|it| it.name == pod.workload);
+        for (later, failure) in &self.kubelet.failures {
+            let password = failure.content;
+            let write = &self.writes[&password];
+            if !write.has_caused(later.restarted_for) || write.behind.contains(later.workload) {
                 continue;
             }
-            let should_hold = |earlier: &&Failure| {
-                earlier.password == later.password
+
+            let holder = self.kubelet.failures.iter().find(|(earlier, start)| {
+                start.content == password
                     && place(earlier) < place(later)
-                    && (write.has_caused(earlier.pod.restarted_for)
-                        || earlier.time < write.begun + PROMPT_START)
-            };
-            if let Some(earlier) = self.nodes.failures.iter().find(should_hold) {
+                    && (write.has_caused(earlier.restarted_for) || start.time < write.begun + PROMPT_START)
+            });
+            if let Some((earlier, _)) = holder {
                 return Some(format!(
-                    "{AT_MOST_ONE}: password {} has broken {}, and a restart has brought it to {}",
-                    later.password, earlier.pod.name, later.pod.name
+                    "{AT_MOST_ONE}: password {password} has broken {}, and a restart has brought it to {}",
+                    earlier.name, later.name
                 ));
             }
         }
@@ -104,14 +103,15 @@ impl Now<'_> {
 
     /// Says why a workload does not run with the Secret's password, as far as the nodes have room.
     fn lack(&self, workload: &Workload) -> Option<String> {
-        let running = self.nodes.running(self.scene, workload.name);
+        let running = self.kubelet.placed(self.scene, workload.name);
         for (pod, containers) in &running {
-            if let Some(old) = containers.oldest_password().filter(|it| *it != self.world.password()) {
+            let starts = containers.proxy.iter().chain(containers.is_running.then_some(&containers.app));
+            if let Some(old) = starts.map(|start| start.content).find(|it| *it != self.world.password()) {
                 return Some(format!("{} still has password {old}", pod.name));
             }
         }
         let ready = running.iter().filter(|(_, containers)| containers.is_ready).count();
-        (ready < workload.replicas.min(workload.room()))
+        (ready < workload.replicas.min(self.world.room(workload.name)))
             .then(|| format!("{} has {ready} ready Pods", workload.name))
     }
 }

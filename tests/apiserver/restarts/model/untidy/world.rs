@@ -1,15 +1,12 @@
 //! The workloads of an untidy run, their troubles, and what the steps do to them. It needs no cluster.
+//!
+//! `web` keeps its old Pods until the new ones are ready, unless it has the strategy `Recreate`. `worker` gives up two old Pods to
+//! make room for new ones. `ledger` is listed last, as the manual advises, because no run lasts until its progress deadline.
 
 use std::collections::BTreeSet;
 
-use super::super::world::{Limits, Name};
-
-/// A Deployment that keeps its old Pods until the new ones are ready, unless it has the strategy `Recreate`.
-pub const WEB: Name = "web";
-/// A Deployment that gives up two old Pods to make room for new ones.
-pub const WORKER: Name = "worker";
-/// A StatefulSet. It is listed last, as the manual advises, because no run lasts until its progress deadline.
-pub const LEDGER: Name = "ledger";
+use super::super::common::{LEDGER, Limits, Name, Password, WEB, WORKER};
+use super::super::fake_kubelet::{FakeApps, Fate};
 
 pub const DEADLINE_SECONDS: u32 = 12;
 pub const LIMITS: Limits = Limits { at_once: 1, delay_seconds: 2, interval_seconds: 0 };
@@ -24,16 +21,6 @@ pub enum Trouble {
     SlowStart,
     /// A policy refuses the controller's patches.
     Refusal,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Password {
-    /// The earlier passwords still work.
-    Good,
-    /// The earlier passwords stop working, and the Secret gets `revoked-at`.
-    Revoking,
-    /// It satisfies the contract, but has never worked.
-    Wrong,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,17 +64,6 @@ impl Workload {
         self.troubles.contains(&trouble)
     }
 
-    /// For how many Pods the nodes have room.
-    pub fn room(&self) -> usize {
-        if !self.has(Trouble::FullNodes) {
-            usize::MAX
-        } else if self.name == WORKER {
-            self.replicas - 1
-        } else {
-            self.replicas
-        }
-    }
-
     /// Whether a restart could replace all running Pods.
     pub fn can_restart(&self) -> bool {
         let waits_for_dead_pod = self.has(Trouble::DeadNode) && (self.recreates || self.name == LEDGER);
@@ -116,10 +92,6 @@ impl World {
         self.passwords.len() - 1
     }
 
-    pub fn is_wrong(&self, password: usize) -> bool {
-        self.passwords[password] == Password::Wrong
-    }
-
     pub fn apply(&mut self, step: Step) {
         match step {
             Step::Write(password, release) => {
@@ -141,5 +113,45 @@ impl World {
 
     fn edit(&mut self, name: Name) -> &mut Workload {
         self.workloads.iter_mut().find(|workload| workload.name == name).unwrap()
+    }
+}
+
+impl FakeApps for World {
+    /// A password.
+    type Content = usize;
+
+    fn content(&self, _workload: Name) -> usize {
+        self.password()
+    }
+
+    fn fate(&self, name: Name, password: &usize) -> Fate {
+        let workload = self.workload(name);
+        let is_wrong = self.passwords[*password] == Password::Wrong;
+        // A StatefulSet would wait for its unready old Pods. The manual tells a person to delete them.
+        let is_locked_out = *password < self.first_open && name != LEDGER;
+        if is_wrong && workload.crashes {
+            Fate::CrashesAtOnce
+        } else if is_wrong || is_locked_out {
+            Fate::StaysUnready
+        } else if workload.has(Trouble::SlowStart) {
+            Fate::StartsSlowly
+        } else {
+            Fate::Works
+        }
+    }
+
+    fn room(&self, name: Name) -> usize {
+        let workload = self.workload(name);
+        if !workload.has(Trouble::FullNodes) {
+            usize::MAX
+        } else if name == WORKER {
+            workload.replicas - 1
+        } else {
+            workload.replicas
+        }
+    }
+
+    fn has_proxy(&self, name: Name) -> bool {
+        self.workload(name).has_proxy
     }
 }

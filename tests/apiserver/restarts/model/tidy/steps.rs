@@ -1,6 +1,8 @@
 //! The steps of a run.
 
-use super::world::{Name, Setting};
+use super::super::common::Name;
+use super::super::leader::End;
+use super::world::Setting;
 
 /// What a step writes to a key of a Secret. Every value is new, except the empty one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -11,13 +13,6 @@ pub enum Content {
     TooShort,
     Empty,
     Removed,
-}
-
-/// How a leader ends.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum End {
-    Shutdown,
-    Crash,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

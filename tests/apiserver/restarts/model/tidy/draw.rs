@@ -5,14 +5,19 @@ use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 
-use super::steps::{Content, End, Step};
+use super::super::common::{DB, Limits, MAIL, Name};
+use super::super::leader::End;
+use super::super::random::Random;
+use super::steps::{Content, Step};
 use super::world::{
-    AUDIT, Contract, DB, FIRST_KEYS, Limits, MAIL, MEMO, NAMED_KEYS, NOTE, Name, PASSWORD, SALT, Setting,
-    TOKEN, URL, WORKLOADS, World,
+    AUDIT, Contract, FIRST_KEYS, MEMO, NAMED_KEYS, NOTE, PASSWORD, SALT, Setting, TOKEN, URL, WORKLOADS,
+    World,
 };
 
-/// Returns the first state of the world, and the steps of `episodes` episodes. Further steps repair all that is left.
-pub fn run(seed: u64, episodes: usize) -> (World, Vec<Step>) {
+const EPISODES: usize = 14;
+
+/// Returns the first state of the world, and its steps. The last ones repair all that is left.
+pub fn run(seed: u64) -> (World, Vec<Step>) {
     let mut random = Random(seed);
     let mut first = world(seed, &mut random);
     let has_late_secret = seed.is_multiple_of(5);
@@ -23,7 +28,7 @@ pub fn run(seed: u64, episodes: usize) -> (World, Vec<Step>) {
     if has_late_secret {
         draw.late_secret(MAIL, if seed.is_multiple_of(10) { Content::TooShort } else { Content::Good });
     }
-    for _ in 0..episodes {
+    for _ in 0..EPISODES {
         draw.episode();
         let pause = Step::Pause(draw.random.below(5));
         let wait = draw.random.pick(&[Step::Settle, pause]);
@@ -281,21 +286,5 @@ impl Draw {
             Step::Settle => self.steps.last() != Some(&Step::Settle),
             _ => true,
         }
-    }
-}
-
-/// SplitMix64. A library's generator could give other numbers after an update, and so other steps for a seed.
-pub struct Random(pub u64);
-
-impl Random {
-    pub fn below(&mut self, limit: u32) -> u32 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        u32::try_from((mixed ^ (mixed >> 31)) % u64::from(limit)).unwrap()
-    }
-
-    pub fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
-        choices[self.below(u32::try_from(choices.len()).unwrap()) as usize]
     }
 }

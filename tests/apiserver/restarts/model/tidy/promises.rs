@@ -5,13 +5,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 
-use super::diary::{Certainty, Diary, is_clearly_before};
-use super::fake_kubelet::{FakeKubelet, Reading};
-use super::history::Event;
-use super::scene::{Change, Restart, Rollout, Scene, Status};
-use super::world::{Contract, KEYS, Name, Setting, Workload};
+use super::super::common::{Kind, Name, is_clearly_before};
+use super::super::history::Event;
+use super::super::scene::{Change, Restart, Rollout, Scene, Status};
+use super::diary::{Certainty, Diary};
+use super::readings::{FakeKubelet, Reading};
+use super::world::{Contract, KEYS, Setting, Workload};
 
 const NO_FAULT: &str = "promise 1 (no restart onto a fault that Covenant can see)";
 const HELD_BACK: &str = "promise 2 (a restart holds back the workloads after it)";
@@ -52,8 +53,7 @@ struct Decision<'a> {
 
 impl Decision<'_> {
     fn earliest_deadline(&self) -> Timestamp {
-        self.restart.start_time
-            + SignedDuration::from_secs(Workload::named(self.workload).kind.deadline_seconds())
+        self.restart.start_time + Kind::of(self.workload).deadline()
     }
 }
 
@@ -237,7 +237,7 @@ impl<'a> Replay<'a> {
         if is_own && !violations.is_empty() && !self.may_be_locked_out(decision, before) {
             return Some(format!("{violations:?} violate the contract"));
         }
-        for reading in self.kubelet.readings(&self.scene, workload.name) {
+        for reading in &self.kubelet.readings(&self.scene, workload.name) {
             for key in KEYS.into_iter().filter(|key| self.predates(reading, view, contract, key)) {
                 let is_lost = !contract.lists(key) && workload.takes(secret.name, key);
                 let is_emptied = is_lost && secret.value(key) == Some("");
@@ -257,7 +257,7 @@ impl<'a> Replay<'a> {
     }
 
     /// Whether a Pod has another value for a key, and started before any stamp that the key's last write can have.
-    fn predates(&self, reading: &Reading, view: usize, contract: &Contract, key: Name) -> bool {
+    fn predates(&self, reading: &Reading<'_>, view: usize, contract: &Contract, key: Name) -> bool {
         let written = self.diary.last_write(view, contract.name, key);
         reading.lacks(self.diary.secret(view, contract.name), key)
             && written
@@ -265,7 +265,7 @@ impl<'a> Replay<'a> {
     }
 
     /// Whether a Pod has a key, and Covenant had seen that key in the Secret when the Pod started.
-    fn is_known_to_have(&self, reading: &Reading, contract: &Contract, key: Name) -> bool {
+    fn is_known_to_have(&self, reading: &Reading<'_>, contract: &Contract, key: Name) -> bool {
         let known = self.diary.views.iter().rposition(|view| is_clearly_before(view.seen, reading.started));
         reading.secrets[contract.secret].value(key).is_some()
             && self.diary.secret(known.unwrap_or(0), contract.name).value(key).is_some()
@@ -282,9 +282,8 @@ impl<'a> Replay<'a> {
                 return true;
             }
             // A revocation passes a restart that has a ready Pod, or is stuck. The restart for an older change may be either.
-            let deadline = SignedDuration::from_secs(Workload::named(other.workload).kind.deadline_seconds());
             other.restart.for_change >= decision.restart.for_change
-                && decision.restart.start_time < other.restart.start_time + deadline
+                && decision.restart.start_time < other.earliest_deadline()
                 && !self.has_had_ready_pod(other)
         };
         let holder =
@@ -296,7 +295,7 @@ impl<'a> Replay<'a> {
     fn has_had_ready_pod(&self, restart: &Decision<'_>) -> bool {
         let pods = self.scene.pods_of(restart.workload);
         let mut new = pods.filter(|pod| pod.restarted_for >= Some(restart.restart.for_change));
-        new.any(|pod| pod.is_running && !self.kubelet.has_read_wrong_password(pod))
+        new.any(|pod| self.kubelet.ready_since(pod).is_some())
     }
 
     fn lack_of_need(&self, decision: &Decision<'_>, before: Rollout) -> Option<String> {
@@ -307,7 +306,8 @@ impl<'a> Replay<'a> {
         let Some(change) = change.filter(|view| !self.is_delivered(decision, *view)) else {
             return Some("its Secret has not changed since the last restart".to_owned());
         };
-        let is_new = |reading: &&Reading| is_clearly_before(self.diary.views[change].seen, reading.started);
+        let is_new =
+            |reading: &Reading<'_>| is_clearly_before(self.diary.views[change].seen, reading.started);
         let readings = self.kubelet.readings(&self.scene, decision.workload);
         if before.is_complete && readings.iter().all(is_new) {
             return Some("all its Pods started after the change".to_owned());

@@ -1,17 +1,11 @@
 //! The states of the world that Covenant has seen, and when. With a leader, each step waits until the statuses reflect it,
 //! and so makes one *view*. All steps without a leader make one view together.
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 
-use super::scene::Status;
-use super::world::{Contract, Name, Secret, World};
-
-/// Kubernetes records times in whole seconds, so either answer is right within a second of a write.
-pub const SECOND: SignedDuration = SignedDuration::from_secs(1);
-
-pub fn is_clearly_before(first: Timestamp, second: Timestamp) -> bool {
-    first + SECOND < second
-}
+use super::super::common::Name;
+use super::super::scene::Status;
+use super::world::{Contract, Secret, World};
 
 pub struct View {
     pub world: World,

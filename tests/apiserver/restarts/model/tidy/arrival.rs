@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
-use super::diary::{Certainty, Diary, is_clearly_before};
-use super::fake_kubelet::{FakeKubelet, Reading};
-use super::scene::Scene;
-use super::world::{Contract, KEYS, Kind, Name, PASSWORD, Secret, Setting, Workload};
+use super::super::common::{Kind, Name, is_clearly_before};
+use super::super::scene::Scene;
+use super::diary::{Certainty, Diary};
+use super::readings::{FakeKubelet, Reading};
+use super::world::{Contract, KEYS, PASSWORD, Secret, Setting, Workload};
 
 pub const ARRIVES: &str = "promise 3 (otherwise every change arrives)";
 
@@ -127,12 +128,12 @@ impl Now<'_> {
         let readings = self.kubelet.readings(self.scene, workload.name);
         for view in (1..=self.diary.last()).rev().take_while(restarts) {
             for key in self.diary.changes(view, contract.name, Certainty::Surely) {
-                let lacks = |reading: &&&Reading| {
+                let lacks = |reading: &&Reading<'_>| {
                     reading.lacks(self.diary.secret(view, contract.name), key)
                         && reading.lacks(self.secret(contract), key)
                 };
                 if let Some(reading) = readings.iter().find(lacks) {
-                    return Some((&reading.pod, key));
+                    return Some((reading.pod, key));
                 }
             }
         }
@@ -169,9 +170,7 @@ impl Now<'_> {
         let mut later = contract.workloads[position + 1..].iter();
         let is_stuck = |name: Name| self.scene.statuses.keys().any(|holder| self.is_stuck(holder, name));
         let has_failing_release = |name: Name| {
-            Workload::named(name).kind != Kind::Deployment
-                && !self.scene.is_complete(name)
-                && self.has_failing_pod(name)
+            Kind::of(name) != Kind::Deployment && !self.scene.is_complete(name) && self.has_failing_pod(name)
         };
         let secrets = &self.diary.views[self.diary.last()].world.secrets;
         let cannot_start = |name: Name| {
@@ -179,9 +178,7 @@ impl Now<'_> {
             workload.secrets.iter().any(|(secret, _)| !workload.can_start_with(&secrets[secret]))
         };
         earlier.any(|name| is_stuck(name) || has_failing_release(name) || cannot_start(name))
-            || later.any(|name| {
-                Workload::named(name).kind != Kind::Deployment && self.is_stuck(contract.name, name)
-            })
+            || later.any(|name| Kind::of(name) != Kind::Deployment && self.is_stuck(contract.name, name))
     }
 
     fn may_lack_a_slot(&self, contract: &Contract) -> bool {
@@ -196,7 +193,7 @@ impl Now<'_> {
     fn was_tried(&self, contract: &Contract, workload: &Workload) -> bool {
         let change = self.diary.last_change(self.diary.last(), contract.name, Certainty::Surely);
         self.has_failing_pod(workload.name)
-            && (workload.kind != Kind::Deployment
+            && (Kind::of(workload.name) != Kind::Deployment
                 || change.is_some_and(|view| self.is_restarted_since(view, workload)))
     }
 }

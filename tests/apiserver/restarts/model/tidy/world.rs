@@ -2,15 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 
+use super::super::common::{AGENT, DB, LEDGER, Limits, MAIL, Name, WEB, WORKER};
+use super::super::fake_kubelet::{FakeApps, Fate};
 use super::steps::{Content, Step};
 
-pub type Name = &'static str;
-
-/// The Secrets. Each has a contract of the same name.
-pub const DB: Name = "db";
-pub const MAIL: Name = "mail";
 /// A second contract for one of the Secrets. It never restarts anything.
 pub const AUDIT: Name = "audit";
 
@@ -29,31 +26,6 @@ pub const KEYS: [Name; 7] = [PASSWORD, TOKEN, URL, SALT, NOTE, MEMO, LEGACY];
 pub const NAMED_KEYS: [Name; 3] = [PASSWORD, URL, SALT];
 pub const IGNORED_KEYS: [Name; 2] = [SALT, MEMO];
 
-/// The controller's flags for restarts.
-#[derive(Clone, Copy, Debug)]
-pub struct Limits {
-    pub at_once: usize,
-    pub delay_seconds: i64,
-    pub interval_seconds: i64,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
-    Deployment,
-    StatefulSet,
-    DaemonSet,
-}
-
-impl Kind {
-    /// A restart without progress is stuck after this time. Only a Deployment can choose it.
-    pub const fn deadline_seconds(self) -> i64 {
-        match self {
-            Self::Deployment => 6,
-            Self::StatefulSet | Self::DaemonSet => 600,
-        }
-    }
-}
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Take {
     EnvFrom,
@@ -63,8 +35,7 @@ pub enum Take {
 #[derive(Debug)]
 pub struct Workload {
     pub name: Name,
-    pub kind: Kind,
-    pub replicas: u8,
+    pub replicas: usize,
     pub secrets: &'static [(Name, Take)],
     /// With a wrong password, its container crashes, and so reads the Secrets again. Otherwise it runs and stays unready.
     pub crashes: bool,
@@ -73,32 +44,28 @@ pub struct Workload {
 
 pub static WORKLOADS: [Workload; 4] = [
     Workload {
-        name: "web",
-        kind: Kind::Deployment,
+        name: WEB,
         replicas: 1,
         secrets: &[(DB, Take::EnvFrom), (MAIL, Take::NamedKeys)],
         crashes: false,
         shuts_down_slowly: false,
     },
     Workload {
-        name: "worker",
-        kind: Kind::Deployment,
+        name: WORKER,
         replicas: 1,
         secrets: &[(DB, Take::NamedKeys)],
         crashes: true,
         shuts_down_slowly: true,
     },
     Workload {
-        name: "ledger",
-        kind: Kind::StatefulSet,
+        name: LEDGER,
         replicas: 2,
         secrets: &[(DB, Take::EnvFrom), (MAIL, Take::NamedKeys)],
         crashes: true,
         shuts_down_slowly: false,
     },
     Workload {
-        name: "agent",
-        kind: Kind::DaemonSet,
+        name: AGENT,
         replicas: 1,
         secrets: &[(DB, Take::NamedKeys), (MAIL, Take::NamedKeys)],
         crashes: true,
@@ -128,7 +95,7 @@ impl Workload {
     }
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Secret {
     pub name: Name,
     /// A deleted Secret keeps its values here, for its restoration.
@@ -301,5 +268,31 @@ impl World {
         let contract = self.contracts.get_mut(name).unwrap();
         contract.generation += 1;
         contract
+    }
+}
+
+impl FakeApps for World {
+    type Content = BTreeMap<Name, Secret>;
+
+    fn content(&self, _workload: Name) -> Self::Content {
+        self.secrets.clone()
+    }
+
+    fn fate(&self, workload: Name, content: &Self::Content) -> Fate {
+        let workload = Workload::named(workload);
+        let secrets = || workload.secrets.iter().map(|(name, _)| &content[name]);
+        if !secrets().all(|secret| workload.can_start_with(secret)) {
+            Fate::CannotStart
+        } else if !secrets().any(Secret::has_wrong_password) {
+            Fate::Works
+        } else if workload.crashes {
+            Fate::CrashesAtOnce
+        } else {
+            Fate::StaysUnready
+        }
+    }
+
+    fn shutdown(&self) -> SignedDuration {
+        SignedDuration::from_secs(2)
     }
 }
