@@ -3,12 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use super::common::{Kind, Password, WEB, WORKER};
+use super::common::{DB, Kind, Password, WEB, WORKER};
+use super::crashing::world::Step as CrashingStep;
 use super::tidy::draw;
 use super::tidy::steps::{Content, Step};
 use super::tidy::world::{AUDIT, PASSWORD, Setting};
 use super::untidy::world::{self as untidy_world, Read, Trouble};
-use super::{SEEDS, is_tidy, is_untidy, parse_seeds, unprobed, untidy};
+use super::{SEEDS, crashing, is_tidy, is_untidy, parse_seeds, untidy};
 
 /// Describes a step without the names of its objects.
 fn kind(step: Step) -> String {
@@ -32,6 +33,46 @@ fn untidy_kind(step: untidy_world::Step) -> String {
     }
 }
 
+fn crashing_kinds(seed: u64) -> Vec<String> {
+    use CrashingStep::{Release, ReleaseMeanwhile, Write};
+    let (world, steps) = crashing::draw::run(seed);
+    let first = world.order[0];
+    let mut kinds = vec![
+        format!("{first} first, Recreate: {}", first == WEB && world.recreates),
+        format!("{} replicas", world.replicas),
+    ];
+
+    for (index, step) in steps.iter().enumerate() {
+        kinds.push(match *step {
+            Release(name) => format!("a release of the first workload: {}", name == first),
+            ReleaseMeanwhile(_) => "a release during a restart".to_owned(),
+            _ => format!("{step:?}"),
+        });
+        if !matches!(step, Write(DB, _)) {
+            continue;
+        }
+
+        let around = [index.checked_sub(1).map(|before| steps[before]), Some(steps[index + 1])];
+        let is_released = around.contains(&Some(Release(first)));
+        let is_small = world.replicas == 1 || (first == WEB && world.recreates);
+        kinds.extend(match (step, world.own_min_ready) {
+            (Write(_, Password::Good), _) if is_released => Some("a good release".to_owned()),
+            (Write(_, Password::Wrong), None) if is_released => {
+                Some(format!("a wrong release, before its write: {}", around[0] == Some(Release(first))))
+            }
+            (Write(_, Password::Wrong), None) => {
+                Some(format!("a wrong restart, probes: {}", world.has_probes))
+            }
+            // A larger rolling update would rarely end between two crashes.
+            (Write(_, Password::Wrong), Some(1)) if is_small && !is_released => {
+                Some("a wrong restart that ends, with the team's minReadySeconds".to_owned())
+            }
+            _ => None,
+        });
+    }
+    kinds.iter().map(|kind| format!("crashing: {kind}")).collect()
+}
+
 fn kinds(seeds: impl IntoIterator<Item = u64>) -> BTreeSet<String> {
     let mut kinds = BTreeSet::new();
     for seed in seeds {
@@ -45,13 +86,7 @@ fn kinds(seeds: impl IntoIterator<Item = u64>) -> BTreeSet<String> {
             continue;
         }
         if !is_tidy(seed) {
-            let (world, steps) = unprobed::draw::run(seed);
-            let first = world.order[0];
-            kinds.insert(format!(
-                "without probes, {first} first, Recreate: {}",
-                first == WEB && world.recreates
-            ));
-            kinds.extend(steps.into_iter().map(|step| format!("without probes, {step:?}")));
+            kinds.extend(crashing_kinds(seed));
             continue;
         }
         let (world, steps) = draw::run(seed);

@@ -14,7 +14,8 @@ use super::common::Name;
 use super::scene::{Pod, Scene};
 
 const SLOW_START: SignedDuration = SignedDuration::from_secs(4);
-const TIME_TO_CRASH: SignedDuration = SignedDuration::from_secs(1);
+/// A Pod becomes available within this time if its `minReadySeconds` is 1.
+const TIME_TO_CRASH: SignedDuration = SignedDuration::from_millis(1500);
 const BACK_OFF: SignedDuration = SignedDuration::from_secs(2);
 
 /// What a world tells the kubelet about its Pods. Each has a container `app`.
@@ -53,8 +54,10 @@ pub enum Fate {
     /// A Secret or a key is missing.
     CannotStart,
     CrashesAtOnce,
-    /// It is ready until it crashes. On a busy machine, the report of the crash could come after `minReadySeconds`. So the Pod
-    /// claims to be ready since a later time. Without that field, it is still available at once.
+    /// It is ready until it crashes.
+    CrashesSoon,
+    /// Like `CrashesSoon`, but the Pod claims to be ready since a later time. So even on a busy machine, Kubernetes learns of
+    /// the crash before `minReadySeconds` has passed. Without that field, the Pod is still available at once.
     CrashesBeforeAvailable,
 }
 
@@ -87,6 +90,10 @@ pub struct FakeKubelet<C> {
     pub failures: Vec<(Pod, Start<C>)>,
     /// The Pod of each workload whose node is dead.
     pub dead: BTreeMap<Name, String>,
+    /// The longest time for which the API server has shown a Pod as ready that [crashes soon](Fate::CrashesSoon).
+    pub longest_ready_before_crash: SignedDuration,
+    /// Since when it shows each such Pod as ready.
+    about_to_crash: BTreeMap<String, Timestamp>,
     reported: BTreeMap<String, Value>,
     terminating: BTreeMap<String, Timestamp>,
     ended: BTreeSet<String>,
@@ -98,6 +105,8 @@ impl<C: Clone + PartialEq> FakeKubelet<C> {
             containers: BTreeMap::new(),
             failures: Vec::new(),
             dead: BTreeMap::new(),
+            longest_ready_before_crash: SignedDuration::ZERO,
+            about_to_crash: BTreeMap::new(),
             reported: BTreeMap::new(),
             terminating: BTreeMap::new(),
             ended: BTreeSet::new(),
@@ -131,6 +140,13 @@ impl<C: Clone + PartialEq> FakeKubelet<C> {
                 self.reported.insert(pod.uid.clone(), status);
             }
         }
+
+        // This follows the reports, because sending them can take long.
+        self.about_to_crash.retain(|uid, since| {
+            self.longest_ready_before_crash =
+                self.longest_ready_before_crash.max(clock::now().duration_since(*since));
+            scene.pods.contains_key(uid) && self.containers[uid].is_ready
+        });
     }
 
     /// Runs a Pod if it has a node or finds one, and returns its status.
@@ -171,6 +187,9 @@ impl<C: Clone + PartialEq> FakeKubelet<C> {
         }
 
         containers.meet(fate, now);
+        if is_starting && fate == Fate::CrashesSoon {
+            self.about_to_crash.insert(pod.uid.clone(), second(now));
+        }
         Some(containers.status(fate))
     }
 
@@ -189,7 +208,10 @@ impl<C> Containers<C> {
     /// Lets `app` crash, become ready or become unready, if the time has come.
     fn meet(&mut self, fate: Fate, now: Timestamp) {
         let age = now.duration_since(self.app.time);
-        if self.is_running && fate == Fate::CrashesBeforeAvailable && age >= TIME_TO_CRASH {
+        if self.is_running
+            && matches!(fate, Fate::CrashesSoon | Fate::CrashesBeforeAvailable)
+            && age >= TIME_TO_CRASH
+        {
             self.is_running = false;
             self.crashes += 1;
             self.next_attempt = now + BACK_OFF;
@@ -208,7 +230,6 @@ impl<C> Containers<C> {
     }
 
     fn status(&self, fate: Fate) -> Value {
-        let second = |time: Timestamp| Timestamp::from_second(time.as_second()).unwrap();
         let running = |start: &Start<C>| json!({"running": {"startedAt": second(start.time)}});
         let (phase, state) = match fate {
             _ if self.is_running => ("Running", running(&self.app)),
@@ -225,6 +246,10 @@ impl<C> Containers<C> {
             "lastTransitionTime": second(self.transition)});
         json!({"phase": phase, "conditions": [ready], "containerStatuses": statuses})
     }
+}
+
+fn second(time: Timestamp) -> Timestamp {
+    Timestamp::from_second(time.as_second()).unwrap()
 }
 
 fn patch(cluster: &Cluster, path: &str, change: &Value) {

@@ -25,6 +25,7 @@ const RESOURCES: [(&str, &str); 5] = [
     ("apis/secrets.codepop.tech/v1alpha1", "secretcontracts"),
 ];
 
+#[derive(Clone)]
 pub struct Event {
     resource: &'static str,
     revision: u64,
@@ -72,9 +73,16 @@ impl History {
         }
     }
 
-    /// Returns the events so far, in the order in which the API server stored them. Each watch lags by another amount, so
-    /// this first waits until all have caught up with a list.
-    pub fn in_order(&mut self, stage: &Stage, namespace: &str) -> Vec<&Event> {
+    /// Returns the events so far, in the order in which the API server stored them.
+    pub fn in_order(&mut self, stage: &Stage, namespace: &str) -> Vec<Event> {
+        let complete_until = self.catch_up(stage, namespace);
+        self.events.sort_by_key(|event| event.revision);
+        self.events.iter().take_while(|event| event.revision <= complete_until).cloned().collect()
+    }
+
+    /// Each watch lags by another amount. This waits until all have caught up with a list, and returns the revision up to which
+    /// no event is missing.
+    pub fn catch_up(&mut self, stage: &Stage, namespace: &str) -> u64 {
         let mut complete_until = u64::MAX;
         for (_, resource) in RESOURCES {
             let list = stage.cluster.get(resource, namespace, "");
@@ -93,8 +101,7 @@ impl History {
                 has_deletions && has_writes
             });
         }
-        self.events.sort_by_key(|event| event.revision);
-        self.events.iter().take_while(|event| event.revision <= complete_until).collect()
+        complete_until
     }
 }
 

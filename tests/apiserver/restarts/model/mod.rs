@@ -1,13 +1,14 @@
 //! A model-based test of restarts. It runs random sequences of changes, faults and releases, and checks the five promises in
 //! `docs/details/restarts.md`. It uses none of the planner's code.
 //!
-//! - `tidy`, `untidy` and `unprobed` each have a world, its steps and its checks. A third of the seeds runs each.
+//! - `tidy`, `untidy` and `crashing` each have a world, its steps and its checks. A third of the seeds runs each.
 //! - `runner` takes the steps of any world, with the controllers in `leader`, and `fake_kubelet`. The API server and the
 //!   controllers of Deployments, StatefulSets and DaemonSets are real.
 //! - `history` keeps what the cluster has shown, as changes of a `scene`.
 
 mod common;
 mod coverage;
+mod crashing;
 mod fake_kubelet;
 mod history;
 mod leader;
@@ -16,7 +17,6 @@ mod random;
 mod runner;
 mod scene;
 mod tidy;
-mod unprobed;
 mod untidy;
 
 use std::collections::BTreeSet;
@@ -32,7 +32,7 @@ use tokio::runtime::Runtime;
 
 /// The default seeds. Together they have every kind of step, which `coverage` checks. A change in a `draw` changes the steps
 /// of every seed.
-const SEEDS: &str = "8,30,128,380,492,1101,1173,1446,2244,3586,7005,15934,24891";
+const SEEDS: &str = "30,263,350,470,492,1101,1173,1446,2244,3586,7005,15934,24891";
 /// The only node. It has no kubelet.
 const NODE: &str = "fake";
 /// A run mostly waits.
@@ -117,7 +117,7 @@ fn passes(stage: &Stage, seed: u64) -> bool {
     } else if is_untidy(seed) {
         untidy::run::Run::passes(stage, seed, untidy::draw::run(seed))
     } else {
-        unprobed::run::Run::passes(stage, seed, unprobed::draw::run(seed))
+        crashing::run::Run::passes(stage, seed, crashing::draw::run(seed))
     }
 }
 

@@ -26,6 +26,7 @@ pub struct Rollout {
     pub generation: i64,
     /// The annotation with which Covenant restarts the workload.
     pub restarted_for: Option<Timestamp>,
+    pub min_ready_seconds: i64,
     /// Whether `kubectl rollout status` would return.
     pub is_complete: bool,
 }
@@ -128,6 +129,7 @@ fn rollout(kind: Kind, object: &Value) -> Rollout {
     Rollout {
         generation,
         restarted_for: time(annotation),
+        min_ready_seconds: object["spec"]["minReadySeconds"].as_i64().unwrap_or(0),
         is_complete: object["status"]["observedGeneration"] == generation
             && all <= updated
             && updated.min(available) >= desired,

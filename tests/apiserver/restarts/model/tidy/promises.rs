@@ -21,7 +21,7 @@ const AT_ONCE: &str = "promise 4 (at most --restarts-at-once contracts restart w
 const CURRENT: &str = "promise 5 (PodsCurrent is True only if no Pod is outdated)";
 
 /// Returns the number of restarts, or the first broken promise.
-pub fn check(events: &[&Event], diary: &Diary, kubelet: &FakeKubelet) -> Result<usize, String> {
+pub fn check(events: &[Event], diary: &Diary, kubelet: &FakeKubelet) -> Result<usize, String> {
     let mut replay = Replay {
         diary,
         kubelet,
