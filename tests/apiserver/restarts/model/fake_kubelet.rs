@@ -76,7 +76,7 @@ pub struct Containers<C> {
     pub proxy: Option<Start<C>>,
     pub is_running: bool,
     pub is_ready: bool,
-    /// How often `app` has crashed after it ran.
+    /// How often `app` has crashed. Crashes at once count as one, or every attempt would need a report.
     pub crashes: usize,
     next_attempt: Timestamp,
     /// The `lastTransitionTime` of the condition Ready.
@@ -177,6 +177,9 @@ impl<C: Clone + PartialEq> FakeKubelet<C> {
         let fate = apps.fate(workload, &containers.app.content);
         if is_starting {
             containers.is_running = !matches!(fate, Fate::CannotStart | Fate::CrashesAtOnce);
+            if fate == Fate::CrashesAtOnce {
+                containers.crashes = containers.crashes.max(1);
+            }
             let is_known = self
                 .failures
                 .iter()
