@@ -126,6 +126,10 @@ fn passes(stage: &Stage, seed: u64) -> bool {
 fn restarts_keep_their_promises_in_random_sequences() {
     let seeds =
         parse_seeds(&std::env::var("COVENANT_TEST_RESTART_SEEDS").unwrap_or_else(|_| SEEDS.to_owned()));
+    // The tidy runs take longest.
+    let mut seeds = Vec::from_iter(seeds);
+    seeds.sort_by_key(|seed| !is_tidy(*seed));
+
     // Starting a cluster is quicker than cleaning one afterwards, and this one need not write an audit log.
     let guard = ClusterGuard::with_flags(&[]);
     let stage = &Stage::new(guard.as_static());

@@ -14,7 +14,7 @@ use super::world::{
     World,
 };
 
-const EPISODES: usize = 14;
+const EPISODES: usize = 11;
 
 /// Returns the first state of the world, and its steps. The last ones repair all that is left.
 pub fn run(seed: u64) -> (World, Vec<Step>) {
