@@ -32,7 +32,7 @@ use tokio::runtime::Runtime;
 
 /// The default seeds. Together they have every kind of step, which `coverage` checks. A change in a `draw` changes the steps
 /// of every seed.
-const SEEDS: &str = "30,263,350,470,492,1101,1173,1446,2244,3586,7005,15934,24891";
+const SEEDS: &str = "30,263,350,470,492,915,1101,1173,1446,2244,3586,15934,24891";
 /// The only node. It has no kubelet.
 const NODE: &str = "fake";
 /// A run mostly waits.
