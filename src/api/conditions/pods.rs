@@ -35,7 +35,7 @@ closed_words! {
         /// not restart them.
         PodsOutdated => "restart the workload",
         /// False: the outdated Pods are being replaced, or no new Pod has stayed ready for long enough yet.
-        RestartRunning => "wait for the rollout",
+        RestartRunning => "wait for the rollout, unless a Pod has crashed",
         /// False: Covenant will restart the workload. The message says what the restart is waiting for.
         RestartPending => "wait: Covenant will restart the workload",
         /// Unknown: an immutable Secret was replaced under the same name. Nodes cache immutable Secrets, so even new Pods

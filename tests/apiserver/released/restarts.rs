@@ -106,6 +106,7 @@ fn reworded(stored: &Value) -> Value {
         .replace("runs with replaced content", "runs with outdated Secret content")
         .replace("the restart waits for that of", "waiting for")
         .replace("to finish. If it cannot,", "to finish restarting. If it cannot finish,")
+        .replace(", or list that workload", ". Only if the Secret is right, list that workload")
         .replace("last in workloadRefs", "last in workloadRefs. Always list a server before its client");
     serde_json::from_str(&text).unwrap()
 }

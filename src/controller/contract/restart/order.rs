@@ -90,9 +90,9 @@ impl<'a> Order<'a> {
         &self,
         index: usize,
         workload: &Workload<'_>,
-    ) -> Option<(&'a Workload<'a>, Hold)> {
+    ) -> Option<(&'a Entry<'a>, Hold)> {
         let mut earlier = self.entries.iter().take(index);
-        earlier.find_map(|entry| Some((&entry.workload, self.hold(entry, workload)?)))
+        earlier.find_map(|entry| Some((entry, self.hold(entry, workload)?)))
     }
 
     /// Gives the turn to `workload`, which is at `index` and has no earlier holder. If it must wait, returns for whom.

@@ -114,7 +114,9 @@ fn a_workload_that_cannot_be_restarted_is_not_waited_for() {
 #[test]
 fn a_workload_that_fails_only_after_the_change_is_still_waited_for() {
     let crashed_in_place = [TestPod::pending("old", 1).ready_since(135).after_a_crash()];
-    assert_eq!(outcome(&after_release(140, &complete(None), &crashed_in_place)).1, None);
+    let plan = after_release(140, &complete(None), &crashed_in_place);
+    assert_eq!(outcome(&plan).1, None);
+    assert!(plan.workloads[1].message.contains("Pod \"web-old\" has crashed"), "{plan:?}");
 }
 
 #[test]
