@@ -56,6 +56,36 @@ fn a_missing_folder_gives_2_only_if_its_deployer_is_deployed() {
 }
 
 #[test]
+fn a_broken_list_of_deployers_gives_2_unless_it_is_an_example() {
+    for (folder, code) in [("apps", 2), ("examples", 0)] {
+        let repository = Repository::new("stale-entry");
+        let web =
+            [("web.yaml", &*deployment("web", "mail", "token")), ("mail.yaml", &external("mail", "login"))];
+        let deployers = [("web.yaml", &*flux("web", "web", ""))];
+        repository.kustomization("web", "", &web).kustomization(folder, "", &deployers);
+        repository.file(&format!("{folder}/bootstrap.yaml"), &flux("apps", folder, ""));
+        assert_eq!(repository.scan(&[]).code, 1, "{folder}");
+
+        assert_eq!(
+            repository.kustomization(folder, "- gone.yaml\n", &deployers).scan(&[]).code,
+            code,
+            "{folder}"
+        );
+    }
+}
+
+#[test]
+fn a_syntax_error_gives_2_only_in_a_root_that_is_in_use() {
+    let repository = Repository::with_overlays("example-syntax", &["test"]);
+    repository.kustomization("examples", "", &[("pod.yaml", "apiVersion: v1\nkind: Pod\nspec: [a\n")]);
+    assert_eq!(repository.scan(&[]), expected(0, "note RootBroken"));
+    assert_eq!(repository.scan(&["--complete"]).code, 2);
+    assert_eq!(repository.run(&["scan", "examples"]).code, 2);
+
+    assert_eq!(repository.file("cluster/pod.yaml", &flux("pod", "examples", "")).scan(&[]).code, 2);
+}
+
+#[test]
 fn a_guessed_path_or_another_branch_gives_no_2() {
     let repository = Repository::new("guessed-break");
     repository.kustomization("sites/east", "- nowhere.yaml\n", &[]);

@@ -133,7 +133,7 @@ fn only_a_manifest_fails_the_scan_of_a_plain_folder() {
         (r#"{"apiVersion": "v1", "kind": "Pod",}"#, 2),
         ("# A Pod\n---\napiVersion: v1\nkind: Pod\nspec: [a\n", 2),
     ] {
-        let Outcome { code: found, findings } = repository.file("tests/data.json", text).scan(&[]);
+        let Outcome { code: found, findings } = repository.file("data/cases.json", text).scan(&[]);
         assert_eq!((found, findings == "note FileSkipped"), (code, code == 0), "{text}: {findings}");
         assert_eq!(repository.scan(&["--complete"]).code, 2, "{text}");
     }

@@ -289,8 +289,8 @@ fn the_variables_of_a_script_are_placeholders() {
     for namespace in ["%NS%", "@NS@", "@@NS@@", "@project.name@-test"] {
         assert_eq!(repository.file("hack/role.yaml", &role(namespace)).scan(&[]), template, "{namespace}");
     }
-    for namespace in ["%NS", "@shop"] {
-        assert_eq!(repository.file("hack/role.yaml", &role(namespace)).scan(&[]).code, 2, "{namespace}");
+    for (namespace, code) in [("%NS", 2), ("@shop", 2), ("%NS%", 0)] {
+        assert_eq!(repository.file("rbac/role.yaml", &role(namespace)).scan(&[]).code, code, "{namespace}");
     }
 
     let secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: db}\ndata: {password: '%PASSWORD%'}\n";
