@@ -201,8 +201,8 @@ fn annotations_point_at_the_line_of_the_field() {
         run.out
     );
 
-    let (last, rest) = lines.split_last().unwrap();
-    assert!(last.starts_with("3 objects: "), "{last}");
+    let [rest @ .., advice, last] = lines.as_slice() else { panic!("{}", run.out) };
+    assert!(advice.contains("--exclude") && last.starts_with("3 objects: "), "{}", run.out);
     assert!(
         rest.iter().all(|line| line.starts_with("::error ") || line.starts_with("::warning ")),
         "{}",

@@ -18,3 +18,4 @@ mod output;
 mod pasting;
 mod patterns;
 mod typing;
+mod unrelated_files;

@@ -32,7 +32,7 @@ fn read(name: &str, files: &[(&str, &str)]) -> Environments {
         std::fs::write(path, content).unwrap();
     }
     let config = Config::default();
-    let mut environments = Environments::new(Installation::default(), "shop");
+    let mut environments = Environments::new(Installation::default(), "shop", false);
     environments.read(&[Named::new(&folder, &[], &config, None).unwrap()], &config).unwrap();
     std::fs::remove_dir_all(folder).unwrap();
     environments

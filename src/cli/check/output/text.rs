@@ -72,10 +72,14 @@ pub(crate) fn render(report: &Report, style: Style) -> String {
     if text.is_empty() { text } else { text + "\n" }
 }
 
-/// Suggests `covenant scan` if the input has no contract. Without a contract, `check` does not evaluate Secrets.
-pub(crate) fn pointer_to_scan(report: &Report) -> &'static str {
+/// Suggests `--exclude` for a folder that cannot be read, and `covenant scan` if the input has no contract. Without a contract,
+/// `check` does not evaluate Secrets.
+pub(crate) fn next_steps(report: &Report) -> &'static str {
     let is_contract = |entry: &Entry| entry.kind.as_deref() == Some(Kind::SecretContract.as_str());
-    if report.summary.unreadable > 0 || report.results.iter().any(is_contract) {
+    if report.suggests_exclude {
+        "If what cannot be read is not in use, leave it out with --exclude PATTERN. To check references to Secrets without a \
+         contract, run covenant scan.\n"
+    } else if report.summary.unreadable > 0 || report.results.iter().any(is_contract) {
         ""
     } else if report.suggests_affected {
         "The input has no SecretContract; to check references to Secrets without a contract, run covenant scan.\n\
