@@ -21,7 +21,7 @@ closed_words! {
         /// The object that creates a Secret is not applied together with the object that uses it. It is in another overlay,
         /// or in a file or folder that nothing includes, or it is a SecretProviderClass that nothing mounts.
         MakerLeftOut,
-        /// With --base: the change removes the object that creates a Secret, but the Secret is still used.
+        /// With --base: the change removes the object that creates a Secret, or stops deploying it, but the Secret is still used.
         MakerRemoved,
         /// An ExternalSecret's template uses a field that spec.data does not fetch. The template then fails or renders an
         /// incomplete value. This is also reported for a field with a hyphen or without its dot, which Go cannot parse.
@@ -30,7 +30,7 @@ closed_words! {
         MakerDefinedTwice,
         /// Two objects, such as ExternalSecrets, write the same Secret, and their keys are not merged. An ExternalSecret cannot
         /// merge keys into the Secret of another that has the creationPolicy Owner or Orphan. This is also reported if
-        /// something else makes a Tenant's Secret.
+        /// something else makes a Tenant's Secret, or a manifest defines that of a SealedSecret.
         MakerConflict,
         /// A SealedSecret's template names a different namespace or name than its metadata, so it probably cannot be decrypted.
         SealedForOtherNamespace,
@@ -72,7 +72,8 @@ closed_words! {
         /// the cluster or on something that is not in the repository.
         ChartNotRendered,
         /// A root, such as a kustomize overlay, cannot be built, so it is not scanned. This is an error if Flux or Argo
-        /// CD deploys the root, if another overlay beside it builds on the same base, or with --base if the change broke it.
+        /// CD deploys the root, if it deploys others, if another overlay beside it builds on the same base, or with --base if the
+        /// change broke it.
         RootBroken,
         /// The scan skips a build step, such as a remote base, a Helm chart or a plugin. Errors in the affected root (an
         /// overlay, for example) are then reported as warnings, unless --complete is given.

@@ -54,8 +54,20 @@ impl Filler {
     }
 }
 
-/// Why the Secret `name` cannot be checked, if one of its `makers` has a key that is not known.
+/// Why the Secret `name` cannot be checked, if one of its `makers` has a key that is not known, or may make another Secret.
 pub(super) fn doubt_about_keys(name: &str, makers: &[&Maker]) -> Option<Message> {
+    if let Some(tenant) = makers.iter().find(|maker| maker.database.is_some()) {
+        let summary = format!(
+            "only the Database of {} tells whether it delivers {}",
+            tenant.object,
+            SecretName::new("", name)
+        );
+        return Some(Message {
+            summary: summary.into(),
+            remedy: "add the manifest of that Database, or use --server".into(),
+        });
+    }
+
     let mut keys = makers.iter().flat_map(|maker| maker.keys.iter().flatten().chain(&maker.listed_keys));
     let cause = if keys.find(|key| is_unknown(key))? == UNLISTED_KEYS {
         "depends on a build step or an input that was skipped"

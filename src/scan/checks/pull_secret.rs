@@ -20,7 +20,7 @@ pub(super) fn ignored(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
 fn ignored_pull_secret(row: &Row<'_>, user: &User, references: &[&Use], is_cluster: bool) -> Option<Finding> {
     let pulls = references.iter().filter(|used| used.way == Way::ImagePull);
     let severity = pulls.map(|used| used.severity()).min()?;
-    let type_ = row.type_()?;
+    let type_ = row.type_().filter(|_| !row.is_guess_for(user))?;
 
     let flaw = if SecretFacts::PULL_TYPES.contains(&type_) {
         let key = format!(".{}", type_.rsplit('/').next()?);

@@ -31,8 +31,8 @@ impl Tally {
     pub(crate) fn of(rows: &[Row<'_>]) -> Self {
         let mut tally = Self::default();
         for row in rows {
-            for (_, uses) in &row.users {
-                *match row.evaluation_of(uses.iter().copied()) {
+            for user in &row.users {
+                *match row.evaluation_of(std::slice::from_ref(user)) {
                     Evaluation::Compared => &mut tally.evaluated,
                     Evaluation::KeysUnknown => &mut tally.keys_unknown,
                     Evaluation::MakerPresumed => &mut tally.maker_presumed,

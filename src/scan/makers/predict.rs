@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::annotations::{self, TLS_KEYS};
 use super::{Audience, Maker, Reach, Role, named};
 use crate::api::postgresql_tenant::effective::EffectiveTenant;
-use crate::api::{names, raw};
+use crate::api::raw;
 use crate::rules::facts::{ExternalSecretFacts, SecretFacts, written_keys};
 use crate::scan::{SecretName, items_at, keys_at, word, word_at};
 
@@ -148,12 +148,16 @@ pub(super) fn certificate(object: &Value, _: &str) -> Vec<Maker> {
 pub(super) fn tenant(object: &Value, _: &str) -> Vec<Maker> {
     let tenant = EffectiveTenant::of_object(object);
     // The default Secret name is `<instance>-<tenant>-postgresql`. A Tenant with `databaseRef` does not name its Instance,
-    // so use `*` for `<instance>`.
+    // so use `*` for `<instance>`. A Secret that only fits the pattern may be another one, with other keys.
     let is_named = tenant.declared_secret_name.is_some() || tenant.instance().is_some();
     let secret = tenant.secret_name(tenant.instance().unwrap_or("*")).unwrap_or_default();
-    let reach = if is_named { Reach::Namespace } else { Reach::Pattern };
-    let keys = Some(tenant.secret_keys().map(str::to_owned).collect());
-    vec![Maker { reach, keys, type_: Some(names::TENANT_SECRET_TYPE.to_owned()), ..named(&secret) }]
+    let maker = Maker {
+        reach: Reach::Pattern,
+        listed_keys: tenant.secret_keys().map(str::to_owned).collect(),
+        database: tenant.source.database_ref().map(str::to_owned),
+        ..named(&secret)
+    };
+    vec![if is_named { maker.with_name(secret) } else { maker }]
 }
 
 pub(super) fn annotated_for_cert_manager(object: &Value, _: &str) -> Vec<Maker> {

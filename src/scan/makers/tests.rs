@@ -135,10 +135,10 @@ fn cert_manager_skips_the_listeners_that_it_is_told_to_ignore() {
 }
 
 #[test]
-fn a_tenant_of_an_existing_database_makes_its_secret_whatever_the_instance() {
+fn a_tenant_of_an_existing_database_may_make_its_secret_whatever_the_instance() {
     let spec = json!({"spec": {"databaseRef": {"name": "legacy"}}});
     let tenant = [object("database.ayatori.ddupan.top/v1alpha1", "PostgreSQLTenant", spec)];
-    assert!(keys(&tenant, "shop", "main-web-postgresql").contains("jdbc-url"));
+    assert_eq!(keys(&tenant, "shop", "main-web-postgresql"), "?");
     assert_eq!(keys(&tenant, "shop", "main-other-postgresql"), "-");
 }
 

@@ -6,7 +6,7 @@
 
 use serde_json::{Map, Value};
 
-use crate::api::names::{DATABASE_GROUP, SECRETS_GROUP};
+use crate::api::names::{DATABASE_GROUP, NAMESPACE, SECRETS_GROUP};
 use crate::scan::makers::{matches, rows_of};
 
 /// The structure of a field's value. If the value is a list, this describes each item.
@@ -147,6 +147,14 @@ const ANY_NAMESPACE: &[(&str, &str)] = &[
     (DATABASE_GROUP, "PostgreSQLInstance"),
 ];
 
+/// For some groups in `ANY_NAMESPACE`, the pattern of the namespaces from which their operator reads by default.
+const USUAL_NAMESPACE: &[(&str, &str)] = &[
+    ("cert-manager.io", "cert-manager"),
+    ("config.openshift.io", "openshift-config"),
+    ("networking.istio.io", "istio-*"),
+    (DATABASE_GROUP, NAMESPACE),
+];
+
 /// API groups whose objects read Secrets from their own namespace. The kinds in `ANY_NAMESPACE` are exceptions.
 ///
 /// For other groups, `metadata.namespace` proves nothing: kustomize also adds it to cluster-scoped custom resources.
@@ -268,6 +276,11 @@ pub(crate) fn is_skipped_kind(group: &str, kind: &str) -> bool {
 /// pattern, because it is usually a namespaced database cluster.
 pub(super) fn reads_any_namespace(group: &str, kind: &str) -> bool {
     kind != "Cluster" && is_listed(ANY_NAMESPACE, group, kind)
+}
+
+/// The pattern of the namespaces in which the operator of this API group usually looks for a Secret, if that is known.
+pub(in crate::scan) fn usual_namespace(group: &str) -> Option<&'static str> {
+    USUAL_NAMESPACE.iter().find(|(listed, _)| *listed == group).map(|(_, namespace)| *namespace)
 }
 
 /// Whether objects in this API group are known to look for a Secret in their own namespace by default.

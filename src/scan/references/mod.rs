@@ -13,6 +13,7 @@ mod walk;
 use serde_json::Value;
 
 pub(crate) use self::grammar::is_skipped_kind;
+pub(super) use self::grammar::usual_namespace;
 pub(crate) use self::schema::Schema;
 use super::makers::Maker;
 use super::{ObjectRef, SecretName};

@@ -11,6 +11,7 @@ mod conflicts;
 mod contracts;
 mod cover;
 mod cross_root;
+mod databases;
 mod destination;
 mod environment;
 mod inventory;
@@ -174,7 +175,10 @@ impl Root {
     }
 
     /// Ends the advice for a Secret that may miss the root's cluster. `command` is `scan` or `check`.
-    pub(crate) fn way_to_certainty(&self, command: &str) -> String {
+    pub(crate) fn way_to_certainty(&self, command: &str, cause: &Cause) -> String {
+        if matches!(cause, Cause::NotDeployed) {
+            return "and then declare it under scan.made-elsewhere in .covenant.yaml".to_owned();
+        }
         if self.environments.is_empty() {
             return format!("and {command} one environment's folders at a time, or look it up with --server");
         }
@@ -250,6 +254,7 @@ impl Roots {
         environment::assign(&mut roots);
         contracts::lend(&mut roots);
         issuers::lend(&mut roots);
+        databases::lend(&mut roots);
         conflicts::assign(&mut roots);
         issuers::pass_to_listener_sets(&mut roots);
 
@@ -275,6 +280,7 @@ impl Roots {
     /// Wraps a single set of manifests, which is evaluated in isolation.
     pub(crate) fn single(root: Root) -> Self {
         let mut all = vec![root];
+        databases::lend(&mut all);
         issuers::pass_to_listener_sets(&mut all);
         let lent = possible::assign(&mut all);
         Self { all, lent, with_unread_files: Vec::new() }

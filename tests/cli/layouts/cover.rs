@@ -7,12 +7,10 @@ use super::deployers::{
     to_clusters,
 };
 use super::estate::{file, kustomized, manifest, tenant, workload};
-use super::{NOT_EVALUATED, deploy, external, service, whole, without_token};
+use super::{
+    CONFLICT, NOT_EVALUATED, READY, UNKNOWN, assert_covered, deploy, external, service, whole, without_token,
+};
 use crate::repository::Repository;
-
-const READY: &str = "SecretContract True";
-const UNKNOWN: &str = "SecretContract Unknown";
-const CONFLICT: &str = "warning MakerConflict";
 
 fn web_and_keys(name: &str) -> Repository {
     Repository::with_folders(name, &[("web", &workload("shop", "shop")), ("keys", &[whole()])])
@@ -30,13 +28,6 @@ fn everywhere(folder: &str) -> Value {
 fn to_tier(folder: &str, operator: &str, values: &[&str]) -> Value {
     let expression = json!({"key": "tier", "operator": operator, "values": values});
     to_clusters(folder, folder, "shop", json!({"clusters": {"selector": {"matchExpressions": [expression]}}}))
-}
-
-#[track_caller]
-fn assert_covered(repository: &Repository, is_covered: bool, what: &dyn std::fmt::Debug) {
-    let (scanned, checked) = if is_covered { ("Ok", READY) } else { (NOT_EVALUATED, UNKNOWN) };
-    assert_eq!(repository.scanned(&[]), scanned, "{what:?}");
-    assert_eq!(repository.checked(&["."]), [checked], "{what:?}");
 }
 
 #[test]

@@ -6,10 +6,13 @@ mod content;
 mod cover;
 mod deployers;
 mod estate;
+mod guesses;
 mod loose;
 mod matrix;
 mod scan;
+mod sealed;
 mod traps;
+mod undeployed;
 
 use harness::environment::Command;
 use harness::program;
@@ -21,6 +24,9 @@ use crate::repository::{GIT_ENVIRONMENT, Repository};
 use crate::tools::{HELMS, path_with};
 
 const NOT_EVALUATED: &str = "MakerPresumed; note ClusterUncertain";
+const READY: &str = "SecretContract True";
+const UNKNOWN: &str = "SecretContract Unknown";
+const CONFLICT: &str = "warning MakerConflict";
 
 impl Repository {
     fn with_layout(name: &str, files: &Files) -> Self {
@@ -88,6 +94,13 @@ impl Repository {
         results.sort();
         results
     }
+}
+
+#[track_caller]
+fn assert_covered(repository: &Repository, is_covered: bool, what: &dyn std::fmt::Debug) {
+    let (scanned, checked) = if is_covered { ("Ok", READY) } else { (NOT_EVALUATED, UNKNOWN) };
+    assert_eq!(repository.scanned(&[]), scanned, "{what:?}");
+    assert_eq!(repository.checked(&["."]), [checked], "{what:?}");
 }
 
 /// The Secret `shop` in the namespace `shop`.

@@ -220,7 +220,9 @@ fn nothing_rests_on_a_destination_that_cannot_be_read() {
 #[test]
 fn a_misspelt_cluster_is_a_warning() {
     let repository = two_clusters("misspelt", &[whole()], &[whole()]);
-    repository.commit().folder("argocd", &[deploy("web", named("prdo")), deploy("dev", named("dev"))]);
+    let deployers =
+        [deploy("web", named("prdo")), deploy("dev", named("dev")), deploy("prod", named("prod"))];
+    repository.commit().folder("argocd", &deployers);
 
     assert_eq!(repository.scanned(&["--base", "HEAD"]), "Warning; warning MakerLeftOut");
     assert!(text(&repository).contains("nothing that ./argocd deploys to \"prdo\" makes"));

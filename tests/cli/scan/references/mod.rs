@@ -167,7 +167,7 @@ fn helm_values_give_warnings_at_most() {
     let values = "auth:\n  existingSecret: db\n  existingSecretPasswordKey: pasword\n";
     let application = json!({"apiVersion": "argoproj.io/v1alpha1", "kind": "Application",
         "metadata": {"name": "web", "namespace": "argocd"},
-        "spec": {"destination": {"namespace": "default"}, "sources": [{"helm": {"values": values}}]}});
+        "spec": {"destination": {"name": "in-cluster", "namespace": "default"}, "sources": [{"helm": {"values": values}}]}});
     assert_eq!(findings(&[], &[application, external("db", "password", json!({}))]), "warning KeyNotMade");
     // The scan must not report the missing key `user`. This ExternalSecret is only a Helm value, and the chart may still
     // change it.
@@ -180,7 +180,8 @@ fn a_kind_without_a_namespace_finds_its_secret_in_any() {
     let store = || custom("ClusterStore", "a", json!({"tokenSecretRef": {"name": "login", "key": "token"}}));
     let maker = |namespace, key| placed(external("login", key, json!({})), namespace);
     assert_eq!(findings(&[], &[store(), maker("a", "other"), maker("b", "token")]), "");
-    assert_eq!(findings(&[], &[store(), maker("a", "other")]), "error KeyNotMade");
+    assert_eq!(findings(&[], &[store(), maker("a", "other")]), "");
+    assert_eq!(findings(&[], &[placed(store(), "a"), maker("a", "other")]), "error KeyNotMade");
     assert_eq!(findings(&["--complete"], &[store()]), "error SecretNotMade");
     assert_eq!(findings(&["--complete", "--made-elsewhere", "vault/login"], &[store()]), "");
 }

@@ -1,0 +1,74 @@
+//! Tests a SealedSecret whose Secret a manifest defines too, as a chart does with its defaults.
+
+use serde_json::{Value, json};
+
+use super::deployers::{local, named};
+use super::estate::{kustomized, manifest, workload};
+use super::{CONFLICT, READY, UNKNOWN, deploy, whole, without_token};
+use crate::repository::Repository;
+
+fn sealed() -> Value {
+    let text = format!("AgB{}", "A".repeat(801));
+    let spec = json!({"spec": {"encryptedData": {"password": text, "token": text}}});
+    manifest("bitnami.com/v1alpha1", "SealedSecret", "shop", "shop", spec)
+}
+
+fn web_with(objects: &[Value]) -> Vec<Value> {
+    [&workload("shop", "shop"), objects].concat()
+}
+
+fn in_one_kustomization(secret: Value) -> Repository {
+    Repository::with_layout("sealed", &kustomized("web", &web_with(&[secret, sealed()]), json!({})))
+}
+
+#[test]
+fn a_sealed_secret_without_effect_is_a_conflict_and_keeps_the_contract_from_being_ready() {
+    let repository = in_one_kustomization(whole());
+    assert_eq!(repository.scanned(&[]), format!("Warning; {CONFLICT}"));
+
+    for path in [".", "web/all.yaml"] {
+        assert_eq!(repository.checked(&[path]), [UNKNOWN]);
+        repository.run(&["check", path, "--strict"]).assert_code(1).assert_prints("has no effect");
+        repository.run(&["scan", path, "--strict"]).assert_code(1).assert_prints("use an existing Secret");
+    }
+
+    assert_eq!(in_one_kustomization(without_token()).checked(&["."]), ["SecretContract False KeysInvalid"]);
+}
+
+#[test]
+fn the_two_conflict_across_roots_only_in_one_cluster() {
+    let repository =
+        Repository::with_folders("sealed-roots", &[("web", &web_with(&[whole()])), ("keys", &[sealed()])]);
+
+    repository.folder("argocd", &[deploy("web", local()), deploy("keys", local())]);
+    assert_eq!(repository.scanned(&[]), format!("Warning; {CONFLICT}"));
+    assert_eq!(repository.checked(&["."]), [UNKNOWN]);
+
+    repository.folder("argocd", &[deploy("web", named("test")), deploy("keys", named("live"))]);
+    assert_eq!(repository.scanned(&[]), "Ok");
+    assert_eq!(repository.checked(&["."]), [READY]);
+}
+
+#[test]
+fn a_loose_exported_or_annotated_secret_is_no_conflict() {
+    let loose = Repository::with_folders("sealed-loose", &[("web", &web_with(&[whole(), sealed()]))]);
+    assert_eq!(loose.scanned(&[]), "Ok");
+    assert_eq!(loose.checked(&["."]), [READY]);
+
+    let owner =
+        json!({"apiVersion": "bitnami.com/v1alpha1", "kind": "SealedSecret", "name": "shop", "uid": "1"});
+    for (field, value, checked) in [
+        ("uid", json!("2"), READY),
+        ("ownerReferences", json!([owner]), READY),
+        ("annotations", json!({"sealedsecrets.bitnami.com/managed": "true"}), UNKNOWN),
+        ("annotations", json!({"sealedsecrets.bitnami.com/patch": "true"}), UNKNOWN),
+    ] {
+        let mut secret = whole();
+        secret["metadata"][field] = value;
+        let repository = in_one_kustomization(secret);
+
+        assert_eq!(repository.scanned(&[]), "Ok", "{field}");
+        assert_eq!(repository.checked(&["."]), [checked], "{field}");
+        repository.run(&["check", "."]).assert_stdout_lacks("has no effect");
+    }
+}
