@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::deployers::{at_revision, bootstrap, flux, local, local_flux, named};
-use super::estate::{file, kustomized, manifest, workload};
+use super::estate::{file, kustomized, manifest, tenant, workload};
 use super::{NOT_EVALUATED, UNKNOWN, assert_covered, deploy, whole};
 use crate::repository::Repository;
 
@@ -123,6 +123,31 @@ fn without_deployers_the_folders_must_say_which_maker_goes_with_which_user() {
     assert_eq!(repository.scanned(&[]), NOT_EVALUATED);
     assert_eq!(repository.checked(&["."]), [UNKNOWN; 2]);
     assert_eq!(repository.file(".covenant.yaml", DECLARATION).scanned(&[]), "Ok");
+}
+
+#[test]
+fn overlays_for_two_namespaces_that_share_a_tenant_may_conflict() {
+    let repository = Repository::with_layout(
+        "shared-tenant",
+        &kustomized("base", &[tenant("shop", "shop", "")], json!({})),
+    );
+    let write_overlays = |objects: &[Value]| {
+        for stage in ["staging", "prod"] {
+            let fields = json!({"resources": ["../base"], "namespace": format!("shop-{stage}")});
+            repository.files(&kustomized(stage, objects, fields));
+        }
+    };
+
+    write_overlays(&[]);
+    assert_eq!(repository.checked(&["."]), ["PostgreSQLTenant TenantsMayConflict"; 2]);
+    repository.run(&["check", "."]).assert_code(0);
+
+    write_overlays(&[manifest("scheduling.k8s.io/v1", "PriorityClass", "shop", "", json!({}))]);
+    assert_eq!(repository.checked(&["."]), ["PostgreSQLTenant"; 2]);
+
+    write_overlays(&[]);
+    repository.folder("argocd", &[deploy("staging", local()), deploy("prod", local())]);
+    repository.run(&["check", "."]).assert_code(1).assert_prints("tenant/duplicate");
 }
 
 #[test]

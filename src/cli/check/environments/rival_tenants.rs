@@ -1,6 +1,8 @@
 //! Warns about Tenants that ask for one database, and were checked apart although they may go to one cluster.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, HashMap, HashSet};
+use std::rc::Rc;
 
 use super::clusters::{Placement, share_branch};
 use crate::api::Kind;
@@ -11,6 +13,7 @@ use crate::cli::repository::Root;
 use crate::go::quote::quote_bounded;
 use crate::rules::finding::Severity;
 use crate::rules::world::Key;
+use crate::scan::roots::Inventory;
 
 /// A Tenant in one root.
 struct Claim<'a> {
@@ -19,11 +22,19 @@ struct Claim<'a> {
     name: String,
     root: &'a Root,
     placement: &'a Placement,
+    /// The objects of the root, if it is a kustomization that nothing deploys.
+    overlay: Option<Rc<Inventory>>,
 }
 
 impl Claim<'_> {
     fn may_meet(&self, other: &Self) -> bool {
         let (own, others) = (&self.placement.clusters, &other.placement.clusters);
+        if let Some((overlay, other)) = self.overlay.as_ref().zip(other.overlay.as_ref())
+            && !overlay.is_alternative_to(other)
+        {
+            // Overlays without a common object, as for two namespaces, fit into one cluster.
+            return true;
+        }
         if own.is_empty() || others.is_empty() {
             // Without deployers, two versions of one Tenant are taken for two environments.
             let is_version = self.name == other.name
@@ -44,6 +55,7 @@ pub(super) fn warn(mut report: Report, roots: &[&Root], placements: &[Placement]
     // The claims on each database, by the Tenant's namespace and name.
     let mut claims = BTreeMap::<_, BTreeMap<_, Vec<_>>>::new();
     for (&root, placement) in roots.iter().zip(placements) {
+        let inventory = LazyCell::new(|| Rc::new(root.inventory(namespace)));
         for tenant in root.objects_of(|kind| kind == Kind::PostgreSQLTenant.as_str()) {
             let entry = Entry::of_object(&tenant, namespace, Vec::new());
             let database =
@@ -58,7 +70,9 @@ pub(super) fn warn(mut report: Report, roots: &[&Root], placements: &[Placement]
 
             let name = tenant.name().unwrap_or_default().to_owned();
             let title = format!("{}/{name}", tenant.namespace().unwrap_or(namespace));
-            let claim = Claim { entry: entry.identity(), place: tenant.place, name, root, placement };
+            let overlay = (root.is_kustomized && root.routes.is_empty()).then(|| Rc::clone(&inventory));
+            let claim =
+                Claim { entry: entry.identity(), place: tenant.place, name, root, placement, overlay };
             claims.entry(database).or_default().entry(title).or_default().push(claim);
         }
     }
