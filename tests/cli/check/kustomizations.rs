@@ -58,6 +58,16 @@ fn a_step_that_may_change_the_secret_allows_neither_ready_nor_an_error() {
 }
 
 #[test]
+fn the_summary_says_how_many_overlays_have_a_refusal() {
+    let repository = with_contract("check-refusals");
+    let invalid = GOOD.replace("{name: token}", "{name: token, minLength: 9, maxLength: 3}");
+    repository.file("base/contract.yaml", &invalid);
+
+    repository.run(&["check", "."]).assert_code(1).assert_prints("1 refused (2 times across roots);");
+    repository.run(&["check", "dev"]).assert_code(1).assert_prints("1 refused;");
+}
+
+#[test]
 fn a_finding_points_into_the_patch() {
     let repository = with_contract("check-patch");
     repository.overlay("prod", "patches: [{path: patch.yaml}]\n", &[("secret.yaml", SECRET)]);

@@ -195,10 +195,20 @@ fn with_remedies(lines: &[ReportLine<'_>], style: Style) -> String {
 /// The summary line, such as `3 objects: 2 admitted, 1 refused; contracts: 1 Ready, 1 not Ready, 0 Unknown; 5 errors, 1
 /// warning`.
 pub(crate) fn counts(summary: &Summary) -> String {
+    let repeats = if summary.refusals > summary.invalid {
+        format!(" ({} times across roots)", summary.refusals)
+    } else {
+        String::new()
+    };
     let objects = match summary.objects {
         0 => "no object of Covenant's kinds".to_owned(),
         objects => {
-            format!("{}: {} admitted, {} refused", counted(objects, "object"), summary.valid, summary.invalid)
+            format!(
+                "{}: {} admitted, {} refused{repeats}",
+                counted(objects, "object"),
+                summary.valid,
+                summary.invalid
+            )
         }
     };
     let findings = format!("{}, {}", counted(summary.errors, "error"), counted(summary.warnings, "warning"));
