@@ -1,6 +1,9 @@
 //! Tests what `scan` and `check` do at a limit. The inputs that exhaust a run's budget are in `benches/limits.rs`.
 
-use crate::manifests::{external, flux};
+use harness::environment::Command;
+use harness::program;
+
+use crate::manifests::{deployment, external, flux, in_namespace};
 use crate::repository::Repository;
 
 /// A list of a few bytes that expands to 9 to the power of `levels` values.
@@ -38,6 +41,28 @@ fn a_build_at_a_limit_fails_the_run_only_if_it_is_named_or_deployed() {
     assert_refused(&repository, "examples/large", "16 MiB or 200 levels");
     repository.file("cluster/all.yaml", &flux("large", "examples/large", ""));
     assert_refused(&repository, ".", "16 MiB or 200 levels");
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_long_list_of_namespaces_is_not_copied_for_each_of_them() {
+    let namespaces: Vec<_> = (0..3000).map(|number| format!("team-{number}")).collect();
+    let users: Vec<_> =
+        namespaces.iter().map(|it| in_namespace(it, &deployment("web", "mail", "token"))).collect();
+    let maker = format!(
+        "apiVersion: external-secrets.io/v1\nkind: ClusterExternalSecret\nmetadata: {{name: mail}}\n\
+         spec: {{namespaces: [{}], externalSecretSpec: {{target: {{name: mail}}}}}}\n",
+        namespaces.join(", ")
+    );
+    let repository = Repository::new("limit-audience");
+    repository.kustomization("web", "", &[("web.yaml", &users.join("---\n"))]);
+    repository.kustomization("keys", "", &[("mail.yaml", &maker)]);
+
+    let mut capped = Command::new("bash");
+    capped.args(["-c", "ulimit -d 300000 && exec \"$0\" scan . -q", env!("CARGO_BIN_EXE_covenant")]);
+    program::run(capped.current_dir(repository.path("")), "")
+        .assert_code(0)
+        .assert_prints("3000 Pod templates");
 }
 
 #[test]

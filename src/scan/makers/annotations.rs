@@ -135,10 +135,10 @@ fn audience_of_copies(maps: &[&Value]) -> Option<Audience> {
     };
     let of_reflector = |step: &str| {
         let listed = get(&format!("{REFLECTOR}{step}-namespaces")).filter(|list| !list.is_empty());
-        let selected = get(&format!("{REFLECTOR}{step}-namespaces-selector")).map(|_| Audience::SELECTED);
+        let selected = get(&format!("{REFLECTOR}{step}-namespaces-selector")).map(|_| Audience::selected());
         listed.map(Audience::of_list).into_iter().chain(selected).reduce(Audience::or).unwrap_or_default()
     };
-    let of_selector = |selector: &str| if selector.is_empty() { Audience::All } else { Audience::SELECTED };
+    let of_selector = |selector: &str| if selector.is_empty() { Audience::All } else { Audience::selected() };
 
     let audiences = [
         get(&format!("{REFLECTOR}auto-enabled")).map(|_| of_reflector("allowed").and(of_reflector("auto"))),

@@ -1,25 +1,29 @@
 //! Tells which namespaces get a Secret that an operator copies or hands out.
 
 use std::collections::BTreeSet;
+use std::rc::Rc;
 
 use serde_json::Value;
 
 use crate::format::is_dns_label;
 use crate::scan::items_at;
 
-/// The namespaces that get a Secret. The default is all of them.
+/// The namespaces that get a Secret. The default is all of them. A maker is copied for each namespace that uses it, so
+/// the copies share the list.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Audience {
     #[default]
     All,
-    Only(BTreeSet<String>),
+    Only(Rc<BTreeSet<String>>),
     /// These, and those that a pattern or a selector may match.
-    AtLeast(BTreeSet<String>),
+    AtLeast(Rc<BTreeSet<String>>),
 }
 
 impl Audience {
     /// No namespace is known to be included, as with a selector.
-    pub(super) const SELECTED: Self = Self::AtLeast(BTreeSet::new());
+    pub(super) fn selected() -> Self {
+        Self::AtLeast(Rc::default())
+    }
 
     /// Reads names and regular expressions, separated by commas. An empty list means all namespaces.
     pub(super) fn of_list(list: &str) -> Self {
@@ -31,7 +35,8 @@ impl Audience {
     }
 
     fn of_names(entries: &[&str]) -> Self {
-        let names = entries.iter().filter(|it| is_dns_label(it)).map(|name| (*name).to_owned()).collect();
+        let names =
+            Rc::new(entries.iter().filter(|it| is_dns_label(it)).map(|name| (*name).to_owned()).collect());
         if entries.iter().all(|it| is_dns_label(it)) { Self::Only(names) } else { Self::AtLeast(names) }
     }
 
@@ -45,21 +50,21 @@ impl Audience {
                     Some(Value::Array(expressions)) => expressions.is_empty(),
                     _ => true,
                 });
-            if is_empty { Self::All } else { Self::SELECTED }
+            if is_empty { Self::All } else { Self::selected() }
         });
 
         let names: Vec<_> = items_at(object, "/spec/namespaces").filter_map(Value::as_str).collect();
         let listed = (!names.is_empty()).then(|| Self::of_names(&names));
-        selected.chain(listed).reduce(Self::or).unwrap_or(Self::SELECTED)
+        selected.chain(listed).reduce(Self::or).unwrap_or_else(Self::selected)
     }
 
     /// The namespaces that are in either.
     pub(super) fn or(self, other: Self) -> Self {
         match (self, other) {
             (Self::All, _) | (_, Self::All) => Self::All,
-            (Self::Only(one), Self::Only(other)) => Self::Only(&one | &other),
+            (Self::Only(one), Self::Only(other)) => Self::Only(Rc::new(&*one | &*other)),
             (Self::Only(one) | Self::AtLeast(one), Self::Only(other) | Self::AtLeast(other)) => {
-                Self::AtLeast(&one | &other)
+                Self::AtLeast(Rc::new(&*one | &*other))
             }
         }
     }
@@ -68,9 +73,9 @@ impl Audience {
     pub(super) fn and(self, other: Self) -> Self {
         match (self, other) {
             (Self::All, other) | (other, Self::All) => other,
-            (Self::Only(one), Self::Only(other)) => Self::Only(&one & &other),
+            (Self::Only(one), Self::Only(other)) => Self::Only(Rc::new(&*one & &*other)),
             (Self::Only(one) | Self::AtLeast(one), Self::Only(other) | Self::AtLeast(other)) => {
-                Self::AtLeast(&one & &other)
+                Self::AtLeast(Rc::new(&*one & &*other))
             }
         }
     }

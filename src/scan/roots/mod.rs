@@ -249,8 +249,9 @@ pub(crate) struct Roots {
 }
 
 impl Roots {
-    /// Links the roots, so that each can use the Secrets and SecretContracts of the others in the same cluster.
-    pub(crate) fn new(mut roots: Vec<Root>) -> Self {
+    /// Links the roots, so that each can use the Secrets and SecretContracts of the others in the same cluster. Once
+    /// `has_room` returns false, no more Secrets are linked, and the caller must discard the result.
+    pub(crate) fn new(mut roots: Vec<Root>, has_room: fn() -> bool) -> Self {
         environment::assign(&mut roots);
         contracts::lend(&mut roots);
         issuers::lend(&mut roots);
@@ -260,7 +261,7 @@ impl Roots {
 
         let mut lenders = Lenders::new(&roots);
         let (borrowed, foreign): (Vec<_>, Vec<_>) =
-            roots.iter().enumerate().map(|(index, root)| lenders.lend_to(index, root)).unzip();
+            roots.iter().enumerate().map(|(index, root)| lenders.lend_to(index, root, has_room)).unzip();
         let mut lent = lenders.into_lent();
         for ((root, borrowed), foreign) in roots.iter_mut().zip(borrowed).zip(foreign) {
             root.estate.facts.links.borrowed = borrowed;
