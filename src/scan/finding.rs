@@ -66,7 +66,7 @@ closed_words! {
         /// You lack permission to read some objects in the cluster, so they are not checked.
         NotReadable,
         /// The input has neither a Pod template nor a reference to a Secret, so nothing was checked. This is an error with
-        /// --complete, and if a chart in the repository is not rendered.
+        /// --complete, and if a chart is not rendered or a kustomization does not build.
         NoPodTemplate,
         /// A Helm chart in the input is not rendered, or only in part: --helm is not given, the render fails, or it depends on
         /// the cluster or on something that is not in the repository.

@@ -1,7 +1,7 @@
 //! Tests which broken files and kustomizations of a repository fail `covenant check`, and which only get a note.
 
 use super::harness::{GOOD, SECRET};
-use crate::manifests::flux;
+use crate::manifests::{deployment, flux};
 use crate::repository::Repository;
 
 const SERVICE: &str = "apiVersion: v1\nkind: Service\nmetadata: {name: web}\n";
@@ -13,10 +13,15 @@ const MALFORMED: &str = "apiVersion: v1\nkind: Service\nmetadata: {name: web\n";
 const MISSING: &str = "resources: [nowhere.yaml]\n";
 const INVALID: &str = "resources: [all.yaml]\nresuorces: []\n";
 
-/// A repository with a contract that is Ready, and with `files`.
+/// A repository with a workload, a contract that is Ready, and `files`.
 fn with_files(files: &[(&str, &str)]) -> Repository {
     let repository = Repository::new("unrelated");
-    repository.kustomization("web", "", &[("contract.yaml", GOOD), ("secret.yaml", SECRET)]);
+    let workload = deployment("web", "web", "token");
+    repository.kustomization(
+        "web",
+        "",
+        &[("contract.yaml", GOOD), ("secret.yaml", SECRET), ("web.yaml", &workload)],
+    );
     for (path, text) in files {
         repository.file(path, text);
     }

@@ -1,6 +1,7 @@
 //! Builds the notes that apply to the whole scan rather than to one object.
 
 use crate::cli::report::Finding;
+use crate::cli::repository::ProblemKind;
 use crate::cli::scan::report::{Outcome, Secret};
 use crate::format::shell;
 use crate::go::quote::quote_bounded;
@@ -81,17 +82,17 @@ pub(crate) fn no_pod_template(is_complete: bool, is_cluster: bool) -> Finding {
     )
 }
 
-/// The error for a repository in which nothing was checked, because its charts were not rendered.
-pub(crate) fn only_charts(has_helm: bool) -> Finding {
-    let remedy = if has_helm {
-        "correct the chart or its values. The note ChartNotRendered gives the cause"
-    } else {
-        "pass --helm, and give each chart the values and dependencies that it needs"
+/// The error for a repository in which nothing was checked, because a problem of the kind `blocker` kept a root from being read.
+pub(crate) fn nothing_read(blocker: ProblemKind) -> Finding {
+    let remedy = match blocker {
+        ProblemKind::Render => "correct the chart or its values. The note ChartNotRendered gives the cause",
+        ProblemKind::NotRendered => {
+            "pass --helm, and give each chart the values and dependencies that it needs"
+        }
+        _ => "correct it. The note RootBroken gives the cause",
     };
-    Finding::new(
-        Severity::Error,
-        ScanReason::NoPodTemplate.as_str(),
-        "nothing is checked, because no Pod template was found and a chart is not rendered",
-        remedy,
-    )
+    let cause =
+        if blocker.is_of_chart() { "a chart is not rendered" } else { "a kustomization does not build" };
+    let summary = format!("nothing is checked, because no Pod template was found and {cause}");
+    Finding::new(Severity::Error, ScanReason::NoPodTemplate.as_str(), &summary, remedy)
 }

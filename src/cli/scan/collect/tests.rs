@@ -29,7 +29,7 @@ fn working(id: &str) -> Built {
         digest: None,
         problems: Vec::new(),
         is_scanned: true,
-        is_unrendered: false,
+        blocker: None,
         files: BTreeSet::new(),
     }
 }

@@ -89,6 +89,7 @@ fn a_syntax_error_gives_2_only_in_a_root_that_is_in_use() {
 fn a_guessed_path_or_another_branch_gives_no_2() {
     let repository = Repository::new("guessed-break");
     repository.kustomization("sites/east", "- nowhere.yaml\n", &[]);
+    repository.file("api/api.yaml", &deployment("api", "mail", "token"));
     let scan = |source: &str| {
         let set = format!(
             "apiVersion: argoproj.io/v1alpha1\nkind: ApplicationSet\nmetadata: {{name: web}}\nspec:\n  \
@@ -138,6 +139,32 @@ fn charts_that_are_not_rendered_give_2_only_if_nothing_else_is_checked() {
 
     // A Secret without a maker is still no failure.
     assert_eq!(repository.file("api/api.yaml", &deployment("api", "mail", "token")).scan(&[]).code, 0);
+}
+
+#[test]
+fn both_commands_give_2_if_their_only_input_is_not_read_and_is_no_example() {
+    let chart = [
+        ("Chart.yaml", "apiVersion: v2\nname: web\nversion: 1.0.0\n".to_owned()),
+        ("templates/web.yaml", deployment("{{ .Release.Name }}", "mail", "token")),
+    ];
+    let overlay = [
+        ("kustomization.yaml", "resources: [web.yaml]\nresuorces: []\n".to_owned()),
+        ("web.yaml", deployment("web", "mail", "token")),
+    ];
+
+    for files in [chart, overlay] {
+        for (folder, code) in [("web", 2), ("examples/web", 0)] {
+            let repository = Repository::new("only-input");
+            for (name, text) in &files {
+                repository.file(&format!("{folder}/{name}"), text);
+            }
+            let codes = || ["scan", "check"].map(|command| repository.run(&[command, "."]).code);
+            assert_eq!(codes(), [code; 2], "{folder}: {files:?}");
+
+            repository.file("api/api.yaml", &deployment("api", "mail", "token"));
+            assert_eq!(codes(), [0; 2], "{folder}: {files:?}");
+        }
+    }
 }
 
 #[test]
