@@ -23,7 +23,9 @@ pub(super) fn check(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
 }
 
 fn missing_keys(facts: &Facts, row: &Row<'_>, user: &User, references: &[&Use]) -> Option<Finding> {
-    let keys = row.keys.as_ref().filter(|_| !row.is_guess_for(user))?;
+    // All ClusterIssuers read one namespace, and many installations choose another than the usual one.
+    let keys =
+        row.keys.as_ref().filter(|_| !row.is_guess_for(user) || user.object.kind == "ClusterIssuer")?;
     // Istio also accepts a certificate under `cert` and `key`, so such a Secret does not need `tls.crt` and `tls.key`.
     let has_certificate = keys.contains("cert") && keys.contains("key");
     let needed = references.iter().filter(|it| !(it.optional || it.way == Way::Tls && has_certificate));

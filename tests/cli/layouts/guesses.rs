@@ -79,7 +79,7 @@ fn a_secret_counts_only_in_the_namespace_from_which_its_operator_usually_reads()
         let keys = ["token", "cert", "key"];
         assert_eq!(scanned(usual, &keys), "Ok", "{usual}");
         assert_eq!(scanned("blog", &keys), PRESUMED, "{usual}");
-        assert_eq!(scanned("blog", &["other"]), PRESUMED, "{usual}");
+        assert_eq!(scanned("blog", &["other"]).contains("KeyNotMade"), usual == "cert-manager", "{usual}");
     }
 }
 
@@ -124,4 +124,11 @@ fn the_database_of_a_tenant_gives_the_name_of_its_secret() {
         repository.folder("argocd", &[deploy("web", named("live")), deploy("data", named(cluster))]);
         assert_eq!(results(&repository), expected, "{cluster}");
     }
+}
+
+#[test]
+fn an_instance_with_a_placeholder_gives_no_name() {
+    let repository = Repository::with_folders("unknown-instance", &[]);
+    repository.folder("web", &[tenant_and_user(), vec![database("${INSTANCE}")]].concat());
+    assert_eq!(results(&repository)[0], PRESUMED);
 }

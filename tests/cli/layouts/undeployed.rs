@@ -162,3 +162,28 @@ fn an_overlay_does_not_get_the_secret_of_another_with_a_different_prefix() {
 
     assert_eq!(repository.scanned(&[]), NOT_EVALUATED);
 }
+
+#[test]
+fn a_deployer_that_is_only_unlisted_is_removed_too() {
+    let repository = with_kustomizations(&["web"], &["keys"]);
+    repository.files(&bootstrap("cluster")).folder("cluster", &[local_flux("apps", "apps")]);
+    for name in ["web", "keys"] {
+        repository.file(&format!("apps/{name}.yaml"), &local_flux(name, name).to_string());
+    }
+    repository.file("apps/kustomization.yaml", "resources: [web.yaml, keys.yaml]\n").commit();
+
+    let scanned = repository.file("apps/kustomization.yaml", "resources: [web.yaml]\n").scanned(BASE);
+    assert!(scanned.contains(REMOVED), "{scanned}");
+}
+
+#[test]
+fn retiring_a_namesake_in_another_namespace_removes_no_maker() {
+    let repository = with_kustomizations(&["web"], &["keys"]);
+    let mut namesake = whole();
+    namesake["metadata"]["namespace"] = json!("blog");
+    let deployers = [local_flux("web", "web"), local_flux("blog", "blog")];
+    repository.files(&kustomized("blog", &[namesake], json!({}))).folder("cluster", &deployers).commit();
+
+    let scanned = repository.folder("cluster", &deployers[..1]).scanned(BASE);
+    assert!(!scanned.contains("MakerRemoved"), "{scanned}");
+}

@@ -214,3 +214,13 @@ fn a_value_like_a_scripts_variable_is_a_syntax_error_where_flux_deploys_it() {
     run.assert_code(2).assert_prints("put the value in quotes").assert_stdout_lacks("canary");
     assert_eq!(repository.kustomization("app", "", &[("mail.yaml", &secret)]).scan(&[]).code, 2);
 }
+
+#[test]
+fn a_pattern_of_grok_does_not_make_a_template_of_a_deployed_file() {
+    let repository = Repository::with_overlays("grok", &["test"]);
+    let patterns =
+        "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: logs}\ndata:\n  access: |\n    %{IP:client}\n";
+    repository.file("app/all.yaml", &format!("{patterns}---\napiVersion: v1\nkind: Pod\nspec: {{a\n"));
+
+    assert_eq!(repository.file("cluster/app.yaml", &flux("app", "app", "")).scan(&[]).code, 2);
+}
