@@ -154,7 +154,10 @@ fn rollout_after(name: &str, patch: &Value) -> (Duration, u64) {
 fn thirty_replicas_take_at_most_thirty_seconds_longer_and_a_revocation_waits_for_nothing() {
     on_node(|| {
         start_controller_with_delay(DELAY);
-        let mut web = probed("Deployment");
+        let mut web = unprobed("Deployment", "web", "web");
+        // Thirty readiness probes would keep the node's cores busy.
+        web["spec"]["template"]["spec"]["containers"][0]["startupProbe"] =
+            json!({"exec": {"command": ["true"]}, "periodSeconds": 1, "timeoutSeconds": 30});
         web["spec"]["replicas"] = json!(30);
         apply_all([secret("web", "first"), web.clone(), contract("web", &["Deployment"], "web")]);
         sh("kubectl rollout status deployment/web");
