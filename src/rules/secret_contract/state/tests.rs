@@ -1,5 +1,6 @@
 //! Table tests of the conditions that result from evaluating a contract against a Secret.
 
+mod delivered;
 #[cfg(feature = "cluster")]
 mod expired;
 #[cfg(feature = "cluster")]

@@ -285,20 +285,6 @@ fn by_default_a_mismatched_key_is_a_violation_only_if_the_contract_covers_the_pa
 }
 
 #[test]
-fn a_line_break_that_covenant_has_delivered_blocks_no_restart() {
-    for (is_delivered, blocks) in [(true, false), (false, true)] {
-        let mut login = secret(&[(".pgpass", b"db:5432:app:app:made-up\n")]);
-        login.type_ = crate::api::names::TENANT_SECRET_TYPE.to_owned();
-        if is_delivered {
-            let time = crate::rules::facts::SecretBytes::new("2026-01-01T00:00:00Z".into());
-            login.annotations.insert(crate::api::names::ROTATED_AT_ANNOTATION.to_owned(), time);
-        }
-        let report = evaluated(json!({}), Lookup::Found(login));
-        assert_eq!(report.guesses.iter().any(|guess| guess.is_suspect), blocks);
-    }
-}
-
-#[test]
 fn without_the_policy_only_what_no_program_can_use_is_a_violation() {
     // The numbers of violations, of notes, and of values that block a restart.
     let counts = |policy: Option<bool>, key: &str, value: &str| {
