@@ -216,7 +216,8 @@ impl<'a> Order<'a> {
     /// Someone else's rollout is trying the new content, as a restart would.
     fn release_hold(&self, earlier: &Entry<'_>, later: &Workload<'_>) -> Option<Hold> {
         let Entry { workload, pods, .. } = earlier;
-        let (rollout, changed) = (workload.rollout?, later.waiting_since?);
+        let rollout = workload.rollout?;
+        let changed = later.waiting_since?;
 
         let count = workload.count.as_ref().ok()?;
         let is_unproven = workload.unproven_since.is_some_and(|since| !count.lacks(Some(since)));

@@ -29,7 +29,9 @@ impl Entry<'_> {
     /// The time of the first change whose proof the later workloads wait for.
     pub(super) fn first_unproven_change(&self, content: &Content, now: Timestamp) -> Option<Timestamp> {
         let workload = &self.workload;
-        let (first, last) = (workload.unproven_since?, content.changed_time?);
+        let first = workload.unproven_since?;
+        let last = content.changed_time?;
+
         let is_restartable =
             workload.restarts_off.is_none() && workload.rollout.is_none_or(|it| it.obstacle.is_none());
         if !content.restarts || !is_restartable || now >= after(last, LONGEST_DOUBT) {

@@ -153,7 +153,7 @@ impl Evidence {
     /// Since when a Pod of the workload's last restart has been ready with the current content. The list may be older than that
     /// restart.
     pub(crate) fn restart_ready_since(&self, rollout: &Rollout) -> Option<Timestamp> {
-        self.restart_ready_since.filter(|_| self.restarted_for == rollout.restarted_for)
+        if self.restarted_for == rollout.restarted_for { self.restart_ready_since } else { None }
     }
 
     /// When the rollout last created a Pod, if it is going to replace every outdated one.

@@ -16,7 +16,7 @@ pub(crate) type Leftover = (&'static str, ObjectName);
 
 /// How many workloads are handled at a time.
 const AT_ONCE: usize = 4;
-/// How often a removal is tried, so that a workload that keeps failing does not stop the others. Its next change counts anew.
+/// How often a removal is tried, so that a workload that keeps failing does not stop the others. Each change starts again.
 const ATTEMPTS: usize = 6;
 
 /// Handles the workloads that `changed`, until that stream ends.
