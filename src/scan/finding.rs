@@ -100,7 +100,8 @@ closed_words! {
         /// A Flux Kustomization without decryption applies a Secret that is encrypted by SOPS.
         NotDecrypted,
         /// A file that SOPS encrypted has a value in plain text, although the file's own rule selects it. SOPS then refuses the
-        /// whole file. Files that select their values by comments are not checked.
+        /// whole file. Under Flux, so it does if a patch sets such a value, even an encrypted patch. Files that select their values
+        /// by comments are not checked.
         ValueNotEncrypted,
         /// With --base: a ciphertext of SOPS is unchanged, but is now under another key, where it cannot be decrypted.
         CiphertextMoved,
@@ -121,8 +122,8 @@ closed_words! {
         FileNotReadable,
         /// A container takes the password of a Tenant with spec.rotation, but not the user name, which changes with it.
         UsernameNotTaken,
-        /// No source of a Flux Kustomization defines a variable that has no default. Either the variable is in a Secret's
-        /// value, or a Secret among the sources has a similar key.
+        /// No source of a Flux Kustomization defines a variable that has no default. Since kustomize-controller 1.9,
+        /// the build then fails. Earlier versions replace the variable with nothing.
         VariableNotDefined,
         /// A manifest uses a variable that a container gets from a Secret, but Flux takes it for one of its own, and empties it.
         VariableNotEscaped,

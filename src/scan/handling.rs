@@ -5,10 +5,9 @@ use std::rc::Rc;
 
 use serde_json::Value;
 
-use super::pointer::find_strings;
 use super::redraw::Redrawn;
 use super::sops::Encrypted;
-use super::{ObjectRef, SecretName, redact, steps};
+use super::{ObjectRef, SecretName, redact, steps, word_at};
 use crate::api::postgresql_tenant::delivery::placeholders;
 use crate::go::quote::quote_bounded;
 
@@ -17,7 +16,7 @@ use crate::go::quote::quote_bounded;
 pub(crate) struct Handling {
     /// The Kustomization has `force: true`.
     pub(crate) is_forced: bool,
-    /// The Kustomization has no `decryption`.
+    /// The Kustomization has no `decryption`, or the object opts out of it.
     pub(crate) lacks_decryption: bool,
     /// The Kustomization's `postBuild` takes a placeholder in a Tenant's `delivery.keys` for its own variable.
     pub(crate) loses_placeholders: bool,
@@ -49,7 +48,7 @@ pub(crate) struct Deployment<'a> {
     pub(crate) stays_encrypted: bool,
     /// The documents of SOPS that the object comes from.
     pub(crate) encrypted: &'a [Rc<Encrypted>],
-    /// Set if Flux substitutes variables in the object's root.
+    /// Set if Flux substitutes variables in the object.
     pub(crate) substitution: Option<&'a Rc<Substitution>>,
     pub(crate) redrawn: Option<&'a Redrawn>,
 }
@@ -57,6 +56,8 @@ pub(crate) struct Deployment<'a> {
 /// What is known about the sources of a Flux Kustomization's variables.
 #[derive(Debug, Default)]
 pub(crate) struct Sources {
+    /// The kind and name of the Kustomization.
+    pub(crate) owner: String,
     /// The variables that Secrets define, each with its Secret.
     pub(crate) secret_keys: BTreeMap<String, SecretName>,
     /// The names of the ConfigMaps and Secrets whose keys are not known.
@@ -85,24 +86,6 @@ pub(crate) struct EmptiedValue<'a> {
 }
 
 impl Substitution {
-    /// Finds the variables `names` in `manifest`, which is as it was before the substitution.
-    pub(crate) fn new(manifest: &Value, names: &BTreeSet<String>, sources: Rc<Sources>) -> Self {
-        /// The maximum number of variables that are checked in one manifest.
-        const MAX_VARIABLES: usize = 256;
-
-        let mut undefined = BTreeMap::<_, Vec<_>>::new();
-        for (field, text) in find_strings(manifest, &|text| text.contains("${")) {
-            let unescaped = text.replace("$$", " ");
-            let used = unescaped.split("${").skip(1).filter_map(|rest| Some(rest.split_once('}')?.0));
-            for name in used.filter(|name| names.contains(*name)).collect::<BTreeSet<_>>() {
-                if undefined.len() < MAX_VARIABLES || undefined.contains_key(name) {
-                    undefined.entry(name.to_owned()).or_default().push(field.clone());
-                }
-            }
-        }
-        Self { undefined, sources }
-    }
-
     /// The values that certainly lose a part, if `object` is a Secret or an ExternalSecret with a template.
     pub(crate) fn emptied_values(&self, object: &ObjectRef) -> Vec<EmptiedValue<'_>> {
         let maps: &[&str] = match (object.group(), object.kind.as_str()) {
@@ -135,6 +118,11 @@ impl EmptiedValue<'_> {
             quote_bounded(redact::key(&self.key))
         )
     }
+}
+
+pub(crate) fn is_decryption_disabled(object: &Value) -> bool {
+    let setting = word_at(object, "/metadata/annotations/kustomize.toolkit.fluxcd.io~1decrypt");
+    setting.is_some_and(|it| it.eq_ignore_ascii_case("disabled"))
 }
 
 /// Whether Flux would substitute one of Covenant's placeholders in `template`. It does not if the `$` is doubled.

@@ -22,7 +22,7 @@ pub(super) fn value_at<'a>(value: &'a Value, pointer: &str) -> Option<&'a Value>
 }
 
 /// Escapes a field name as one segment of a JSON pointer, including the leading `/`.
-pub(super) fn step(name: &str) -> String {
+pub(crate) fn step(name: &str) -> String {
     format!("/{}", name.replace('~', "~0").replace('/', "~1"))
 }
 

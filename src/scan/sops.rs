@@ -1,7 +1,9 @@
-//! Reads a document that SOPS has encrypted, as it is in its file. A build may add fields that SOPS never sees.
+//! Reads a document that SOPS has encrypted.
 //!
 //! A rule in the document's metadata selects the values to decrypt, and SOPS refuses the file if one of them is no ciphertext.
 //! Each ciphertext is bound to its *path*: the keys that lead to it, without the indices of lists.
+
+use std::collections::HashSet;
 
 use serde_json::{Map, Value};
 
@@ -22,6 +24,8 @@ pub(crate) const USE_SOPS_EDIT: &str =
 pub(crate) struct Encrypted {
     /// JSON pointers to the values that the rule selects, but that are no ciphertext.
     pub(super) plain_fields: Vec<String>,
+    /// JSON pointers to the values that the rule selects, and that a build has put there before the decryption.
+    pub(super) added_fields: Vec<String>,
     pub(super) ciphertexts: Vec<Ciphertext>,
 }
 
@@ -54,9 +58,21 @@ impl Encrypted {
         metadata.contains_key("mac").then(|| Self::read(fields.iter(), &Value::Object(metadata), "/data"))
     }
 
+    /// What a build has added to this document, for a deployer that decrypts `built` in its place.
+    pub(crate) fn additions(&self, built: &Value) -> Option<Self> {
+        let Self { plain_fields: mut added_fields, ciphertexts, .. } = Self::of_document(built)?;
+        let own: HashSet<_> = self.plain_fields.iter().collect();
+        added_fields.retain(|field| !own.contains(field));
+
+        let own: HashSet<_> = self.ciphertexts.iter().map(|it| (it.text_hash, it.path_hash)).collect();
+        let foreign = ciphertexts.into_iter().filter(|it| !own.contains(&(it.text_hash, it.path_hash)));
+        added_fields.extend(foreign.map(|it| it.field));
+        Some(Self { added_fields, ..Self::default() })
+    }
+
     /// The fields that a finding may point to.
     pub(super) fn fields(&self) -> impl Iterator<Item = &String> {
-        self.plain_fields.iter().chain(self.ciphertexts.iter().map(|it| &it.field))
+        self.plain_fields.iter().chain(&self.added_fields).chain(self.ciphertexts.iter().map(|it| &it.field))
     }
 
     /// `parent` is the pointer to `fields` in the object.

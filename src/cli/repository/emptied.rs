@@ -1,7 +1,6 @@
 //! Gives a Secret the values that Flux leaves of it, if they use variables that no source defines.
 
 use super::root::Root;
-use crate::go::quote::visible;
 use crate::scan::{ObjectRef, steps};
 
 impl Root {
@@ -11,8 +10,6 @@ impl Root {
         if self.unknowns.may_change_objects() {
             return;
         }
-        let by = self.deployers.first().map_or_default(|deployer| visible(&deployer.object));
-
         for secret in self.resources.iter_mut().filter(|object| object.kind() == "Secret") {
             let Some(substitution) = secret.substitution.clone() else { continue };
             let reference = ObjectRef {
@@ -30,7 +27,7 @@ impl Root {
                 let without = |text: String, name: &&str| text.replace(&format!("${{{name}}}"), "");
                 let text = value.variables.iter().fold(old.text_at(&[]).to_owned(), without);
                 let mark = ["metadata", "annotations", &format!("{prefix}{index}")];
-                let problem = old.with_text(&value.summary(&reference, &by));
+                let problem = old.with_text(&value.summary(&reference, &substitution.sources.owner));
                 secret.node = secret.node.with_field(&path, old.with_text(&text)).with_field(&mark, problem);
             }
         }

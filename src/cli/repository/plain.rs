@@ -29,11 +29,7 @@ pub(crate) fn read_loose(loader: &mut Loader<'_>, file: &str) -> Plain {
         return plain;
     }
 
-    let is_manifest = match loader.text(file) {
-        Ok(text) => is_meant_as_manifest(&text),
-        Err(_) => loader.parse_found(file).is_some_and(|parsed| parsed.is_manifest),
-    };
-    if is_manifest {
+    if is_meant_as_manifest(&loader.text_or_head(file)) {
         plain
     } else {
         Plain::Unreadable(problems.iter().cloned().map(Problem::of_unused_file).collect())
@@ -42,7 +38,7 @@ pub(crate) fn read_loose(loader: &mut Loader<'_>, file: &str) -> Plain {
 
 pub(crate) fn read(loader: &mut Loader<'_>, file: &str) -> Plain {
     if let Some(chart) = chart_of(loader, file)
-        && loader.text(file).is_ok_and(|text| text.contains("{{"))
+        && loader.text_or_head(file).contains("{{")
     {
         return Plain::ChartTemplate(chart.to_owned());
     }

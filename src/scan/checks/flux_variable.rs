@@ -1,67 +1,99 @@
-//! Finds the variables that Flux replaces with nothing, because no source of the Kustomization defines them.
+//! Finds the variables that no source of a Flux Kustomization defines. Flux fails on them, or replaces them with nothing.
 //!
-//! - `VariableNotDefined`: the variable is in a Secret's value, or a Secret among the sources has a similar key.
 //! - `VariableNotEscaped`: the variable is meant for a container, which gets it from a Secret.
+//! - `VariableNotDefined`: any other variable, if all sources are known.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Manifest, Scope};
+use super::Scope;
+use crate::api::postgresql_tenant::delivery::placeholders;
 use crate::go::quote::quote_bounded;
 use crate::rules::suggestion::nearest;
-use crate::scan::handling::{DEFINE_OR_ESCAPE, Deployment, Sources};
+use crate::rules::text::first_of;
+use crate::scan::handling::{DEFINE_OR_ESCAPE, Sources, Substitution};
+use crate::scan::makers::Maker;
 use crate::scan::roots::Root;
-use crate::scan::{Finding, ScanReason, SecretName, Use, Way};
+use crate::scan::{Finding, ObjectRef, ScanReason, SecretName, Use, Way};
 
 /// How many letters an abbreviation may drop at the end, as `DB_PASS` does from `DB_PASSWORD`.
 const MAX_ABBREVIATION: usize = 4;
+/// The maximum number of variables in one message.
+const MAX_LISTED: usize = 6;
 
-pub(super) fn undefined(manifest: &Manifest<'_>) -> Vec<Finding> {
-    let &Manifest {
-        reference,
-        deployment: Some(Deployment { by, substitution: Some(substitution), .. }),
-        ..
-    } = manifest
-    else {
-        return Vec::new();
-    };
-    let sources = &*substitution.sources;
-    if !sources.unread.is_empty() {
+/// The variables that containers get from Secrets, each with those Secrets.
+type FromSecrets<'a> = BTreeMap<String, BTreeSet<&'a SecretName>>;
+
+pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
+    let incomplete = &scope.facts.substitutions.incomplete;
+    if incomplete.is_empty() {
         return Vec::new();
     }
+    let variables = variables_from_secrets(scope);
 
     let mut findings = Vec::new();
-    let mut in_values = BTreeSet::new();
-    for value in substitution.emptied_values(reference) {
+    for (object, substitution) in incomplete.values() {
+        let sources = &*substitution.sources;
+        let in_values = in_values(scope, object, substitution, &mut findings);
+
+        // `PlaceholderSubstituted` reports the placeholders of a Tenant.
+        let is_reported = |name: &str| {
+            in_values.contains(name) || object.is_tenant() && placeholders().any(|it| it == name)
+        };
+        let mut others = Vec::new();
+        for (name, fields) in substitution.undefined.iter().filter(|(name, _)| !is_reported(name)) {
+            let Some(field) = fields.first() else { continue };
+            match unescaped(scope, &variables, object, sources, name)
+                .or_else(|| mistyped(object, sources, name))
+            {
+                Some(finding) => findings.push(finding.at(field)),
+                None => others.push((name.as_str(), field)),
+            }
+        }
+
+        if let Some((_, field)) = others.first().filter(|_| sources.unread.is_empty()) {
+            let names: Vec<_> = others.iter().map(|(name, _)| *name).collect();
+            findings.push(undefined(object, sources, &names, DEFINE_OR_ESCAPE).at(field));
+        }
+    }
+    findings
+}
+
+/// Reports the values of a Secret that lose a part. Returns their variables.
+fn in_values<'a>(
+    scope: &Scope<'_>,
+    object: &ObjectRef,
+    substitution: &'a Substitution,
+    findings: &mut Vec<Finding>,
+) -> BTreeSet<&'a str> {
+    let sources = &*substitution.sources;
+    let secret = scope.facts.makers.of_object(object).first().map(Maker::target);
+    let mut variables = BTreeSet::new();
+    for value in substitution.emptied_values(object) {
         let remedy = match value.variables.iter().find_map(|name| similar_key(sources, name)) {
             Some((meant, source)) => did_you_mean(meant, source),
             None => DEFINE_OR_ESCAPE.to_owned(),
         };
-        let finding = Finding::warning(
-            ScanReason::VariableNotDefined,
-            reference,
-            value.summary(reference, by),
-            &remedy,
-        );
-        findings.push(Finding { secret: manifest.secret(), key: Some(value.key), ..finding.at(value.field) });
-        in_values.extend(value.variables);
+        let summary = value.summary(object, &sources.owner);
+        let finding = Finding::warning(ScanReason::VariableNotDefined, object, summary, &remedy);
+        findings.push(Finding { secret: secret.clone(), key: Some(value.key), ..finding.at(value.field) });
+        variables.extend(value.variables);
     }
+    variables
+}
 
-    for (name, fields) in substitution.undefined.iter().filter(|(name, _)| !in_values.contains(name.as_str()))
-    {
-        let Some(((meant, source), field)) = similar_key(sources, name).zip(fields.first()) else { continue };
-        let summary = format!(
-            "{reference} uses the variable {}, which no substitution source of {by} defines",
-            quote_bounded(name)
-        );
-        let finding = Finding::warning(
-            ScanReason::VariableNotDefined,
-            reference,
-            summary,
-            &did_you_mean(meant, source),
-        );
-        findings.push(finding.about(source, Some(name)).at(field));
-    }
-    findings
+fn mistyped(object: &ObjectRef, sources: &Sources, name: &str) -> Option<Finding> {
+    let (meant, source) = similar_key(sources, name).filter(|_| sources.unread.is_empty())?;
+    Some(undefined(object, sources, &[name], &did_you_mean(meant, source)).about(source, Some(name)))
+}
+
+fn undefined(object: &ObjectRef, sources: &Sources, names: &[&str], remedy: &str) -> Finding {
+    let summary = format!(
+        "{object} uses the {} {}, which no substitution source of {} defines",
+        if names.len() == 1 { "variable" } else { "variables" },
+        first_of(names.iter().map(|name| quote_bounded(name)), MAX_LISTED),
+        sources.owner
+    );
+    Finding::warning(ScanReason::VariableNotDefined, object, summary, remedy)
 }
 
 /// The key of a Secret among the sources that `name` may be a typo for.
@@ -84,44 +116,33 @@ fn did_you_mean(key: &str, source: &SecretName) -> String {
     )
 }
 
-pub(super) fn unescaped(scope: &Scope<'_>) -> Vec<Finding> {
-    let incomplete = &scope.facts.substitutions.incomplete;
-    if incomplete.is_empty() {
-        return Vec::new();
+fn unescaped(
+    scope: &Scope<'_>,
+    variables: &FromSecrets<'_>,
+    object: &ObjectRef,
+    sources: &Sources,
+    name: &str,
+) -> Option<Finding> {
+    // A Secret that is a source, or that is filled from the variable, shows that the variable is meant for Flux.
+    let is_for_container = |secret: &&&SecretName| {
+        !sources.unread.contains(&secret.name) && !is_filled_from(scope, secret, name)
+    };
+    let secret = variables.get(name)?.iter().find(is_for_container)?;
+    if scope.roots.iter().any(|root| sources.unread.iter().any(|source| defines(root, source, name))) {
+        return None;
     }
-    let variables = variables_from_secrets(scope);
 
-    let mut findings = Vec::new();
-    for (object, substitution) in incomplete.values() {
-        let sources = &*substitution.sources;
-        for (name, fields) in &substitution.undefined {
-            // A Secret that is a source, or that is filled from the variable, shows that the variable is meant for Flux.
-            let is_for_container = |secret: &&&SecretName| {
-                !sources.unread.contains(&secret.name) && !is_filled_from(scope, secret, name)
-            };
-            let secret = variables.get(name).and_then(|secrets| secrets.iter().find(is_for_container));
-            let Some((secret, field)) = secret.zip(fields.first()) else { continue };
-            if scope.roots.iter().any(|root| sources.unread.iter().any(|source| defines(root, source, name)))
-            {
-                continue;
-            }
-
-            let condition =
-                if sources.unread.is_empty() { "" } else { ", unless a source that was not read defines it" };
-            let summary = format!(
-                "{object} uses ${{{name}}}, which a container gets from {secret}, but Flux first replaces it with \
-                 nothing, or fails{condition}"
-            );
-            let remedy = format!("write $${{{name}}}, so that Flux leaves it to the container");
-            let finding = Finding::warning(ScanReason::VariableNotEscaped, object, summary, &remedy);
-            findings.push(finding.about(secret, Some(name)).at(field));
-        }
-    }
-    findings
+    let condition =
+        if sources.unread.is_empty() { "" } else { ", unless a source that was not read defines it" };
+    let summary = format!(
+        "{object} uses ${{{name}}}, which a container gets from {secret}, but Flux first replaces it with nothing, or \
+         fails{condition}"
+    );
+    let remedy = format!("write $${{{name}}}, so that Flux leaves it to the container");
+    Some(Finding::warning(ScanReason::VariableNotEscaped, object, summary, &remedy).about(secret, Some(name)))
 }
 
-/// The variables that the root's containers get from Secrets, each with those Secrets.
-fn variables_from_secrets<'a>(scope: &Scope<'a>) -> BTreeMap<String, BTreeSet<&'a SecretName>> {
+fn variables_from_secrets<'a>(scope: &Scope<'a>) -> FromSecrets<'a> {
     let substitutions = &scope.facts.substitutions;
     let mut variables: BTreeMap<_, BTreeSet<_>> = substitutions
         .from_keys

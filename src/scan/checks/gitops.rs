@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::Manifest;
 use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
-use crate::scan::handling::{Deployment, Handling};
+use crate::scan::handling::{Deployment, Handling, is_decryption_disabled};
 use crate::scan::{Finding, ScanReason, SecretName, word};
 
 const FLUX_FORCE: &str = "kustomize.toolkit.fluxcd.io/force";
@@ -54,13 +54,17 @@ pub(super) fn substituted(manifest: &Manifest<'_>) -> Vec<Finding> {
     vec![Finding { secret: manifest.secret(), ..finding }]
 }
 
-pub(super) fn not_decrypted(&Manifest { reference, deployment, .. }: &Manifest<'_>) -> Vec<Finding> {
+pub(super) fn not_decrypted(&Manifest { object, reference, deployment, .. }: &Manifest<'_>) -> Vec<Finding> {
     let Some(Deployment { by, .. }) = deployment.filter(|it| it.stays_encrypted) else {
         return Vec::new();
     };
     let summary = format!("{reference} is encrypted by SOPS, but {by} applies it without decryption");
-    let remedy = "set spec.decryption of that Kustomization, with a secretRef for an age or PGP key, or move the \
-                  Secret out of its path";
+    let remedy = if is_decryption_disabled(object) {
+        "remove the annotation kustomize.toolkit.fluxcd.io/decrypt"
+    } else {
+        "set spec.decryption of that Kustomization, with a secretRef for an age or PGP key, or move the Secret out of \
+         its path"
+    };
     let secret = SecretName::new(&reference.namespace, &reference.name);
     vec![Finding::warning(ScanReason::NotDecrypted, reference, summary, remedy).about(&secret, None)]
 }

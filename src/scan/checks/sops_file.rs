@@ -1,6 +1,6 @@
 //! Finds files that SOPS cannot decrypt, because they were changed in a plain editor.
 //!
-//! - `ValueNotEncrypted`: a value that the file's rule selects is no ciphertext.
+//! - `ValueNotEncrypted`: a value that the file's rule selects is no ciphertext, or comes from Flux's build.
 //! - `CiphertextMoved`: with `--base`, a ciphertext is unchanged, but has another path.
 
 use super::Scope;
@@ -12,9 +12,14 @@ use crate::scan::{Finding, ObjectRef, ScanReason, redact, steps};
 pub(super) fn plain_values(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
     const REMEDY: &str =
         "remove the value, and add it again with sops edit; if a credential was committed, replace it";
+    const ADD_TO_FILE: &str = "put it into the encrypted file with sops edit, or into a Secret of its own";
 
     let mut findings = Vec::new();
     for (object, document) in facts.encrypted_documents() {
+        for field in &document.added_fields {
+            let flaw = "is set by the build. Flux decrypts the object afterwards, so SOPS refuses it";
+            findings.push(warning(facts, ScanReason::ValueNotEncrypted, object, field, flaw, ADD_TO_FILE));
+        }
         for field in &document.plain_fields {
             let flaw = "is not encrypted, or is cut off, so SOPS refuses the whole file";
             findings.push(warning(facts, ScanReason::ValueNotEncrypted, object, field, flaw, REMEDY));

@@ -1,139 +1,37 @@
-// Reconciles one Flux Kustomization once, with the library and the options of Flux's kustomize-controller: applies the
-// objects on standard input, prunes those that the previous run applied and this one does not, and waits for health.
+// Does what Flux's controllers do for one Flux Kustomization, with their libraries and their options.
 //
-// It prints one line for each object, such as "Deployment/shop/web unchanged". The cluster is the one in KUBECONFIG.
+//	flux build REPOSITORY FILE
+//	flux reconcile -name NAME -inventory FILE [-wait DURATION]
 package main
 
 import (
-	"bytes"
 	"context"
-	"errors"
-	"flag"
-	"fmt"
-	"io/fs"
 	"log"
 	"os"
-	"slices"
-	"time"
-
-	"github.com/fluxcd/cli-utils/pkg/kstatus/polling"
-	"github.com/fluxcd/cli-utils/pkg/kstatus/polling/clusterreader"
-	"github.com/fluxcd/cli-utils/pkg/kstatus/polling/engine"
-	"github.com/fluxcd/pkg/ssa"
-	"github.com/fluxcd/pkg/ssa/normalize"
-	"github.com/fluxcd/pkg/ssa/utils"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/client-go/tools/clientcmd"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-)
-
-const (
-	fieldManager = "kustomize-controller"
-	group        = "kustomize.toolkit.fluxcd.io"
-	namespace    = "flux-system"
-	pollInterval = 200 * time.Millisecond
-)
-
-var (
-	name      = flag.String("name", "", "the name of the Kustomization")
-	inventory = flag.String("inventory", "", "the file that keeps the applied objects between runs")
-	timeout   = flag.Duration("wait", 0, "how long to wait for health; 0 does not wait")
 )
 
 func main() {
-	flag.Parse()
 	log.SetFlags(0)
-	if err := reconcile(context.Background()); err != nil {
-		log.Fatal(err)
+	switch {
+	case len(os.Args) == 4 && os.Args[1] == "build":
+		printBuild(os.Args[2], os.Args[3])
+	case len(os.Args) > 1 && os.Args[1] == "reconcile":
+		if err := reconcile(context.Background(), os.Args[2:]); err != nil {
+			log.Fatal(err)
+		}
+	default:
+		log.Fatal("give one of: build REPOSITORY FILE, reconcile FLAGS")
 	}
 }
 
-func reconcile(ctx context.Context) error {
-	manager, err := connect()
-	if err != nil {
-		return err
-	}
-	objects, err := utils.ReadObjects(os.Stdin)
-	if err != nil {
-		return err
-	}
-	if err := normalize.UnstructuredList(objects); err != nil {
-		return err
-	}
-	manager.SetOwnerLabels(objects, *name, namespace)
-	applied, err := manager.ApplyAllStaged(ctx, objects, applyOptions())
-	if err != nil {
-		return err
-	}
-	report(applied)
-	if err := prune(ctx, manager, objects); err != nil || *timeout == 0 {
-		return err
-	}
-	return manager.WaitForSet(applied.ToObjMetadataSet(), ssa.WaitOptions{Interval: pollInterval, Timeout: *timeout, FailFast: true})
+func must[T any](value T, err error) T {
+	check(err)
+	return value
 }
 
-func connect() (*ssa.ResourceManager, error) {
-	config, err := clientcmd.BuildConfigFromFlags("", os.Getenv("KUBECONFIG"))
+// check stops at an error that is not one of Flux's answers.
+func check(err error) {
 	if err != nil {
-		return nil, err
-	}
-	config.QPS = -1
-	kube, err := client.New(config, client.Options{})
-	if err != nil {
-		return nil, err
-	}
-	reader := engine.ClusterReaderFactoryFunc(clusterreader.NewDirectClusterReader)
-	poller := polling.NewStatusPoller(kube, kube.RESTMapper(), polling.Options{ClusterReaderFactory: reader})
-	return ssa.NewResourceManager(kube, poller, ssa.Owner{Field: fieldManager, Group: group}), nil
-}
-
-// applyOptions make Flux undo changes by hand: it takes over the fields of every manager whose name starts with "kubectl".
-func applyOptions() ssa.ApplyOptions {
-	options := ssa.DefaultApplyOptions()
-	options.WaitInterval = pollInterval
-	options.Cleanup.FieldManagers = []ssa.FieldManager{
-		{Name: "kubectl", OperationType: metav1.ManagedFieldsOperationApply},
-		{Name: "kubectl", OperationType: metav1.ManagedFieldsOperationUpdate},
-		{Name: "before-first-apply", OperationType: metav1.ManagedFieldsOperationUpdate},
-		{Name: fieldManager, OperationType: metav1.ManagedFieldsOperationUpdate},
-	}
-	return options
-}
-
-// prune deletes the objects of the inventory that are no longer wanted, and makes the wanted ones the new inventory.
-func prune(ctx context.Context, manager *ssa.ResourceManager, wanted []*unstructured.Unstructured) error {
-	stored, err := os.ReadFile(*inventory)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	previous, err := utils.ReadObjects(bytes.NewReader(stored))
-	if err != nil {
-		return err
-	}
-	stale := slices.DeleteFunc(previous, func(old *unstructured.Unstructured) bool {
-		return slices.ContainsFunc(wanted, func(object *unstructured.Unstructured) bool {
-			return utils.FmtUnstructured(object) == utils.FmtUnstructured(old)
-		})
-	})
-	deleted, err := manager.DeleteAll(ctx, stale, ssa.DeleteOptions{
-		PropagationPolicy: metav1.DeletePropagationBackground,
-		Inclusions:        manager.GetOwnerLabels(*name, namespace),
-		Exclusions:        map[string]string{group + "/prune": "disabled"},
-	})
-	if err != nil {
-		return err
-	}
-	report(deleted)
-	text, err := utils.ObjectsToYAML(wanted)
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(*inventory, []byte(text), 0o600)
-}
-
-func report(changes *ssa.ChangeSet) {
-	for _, entry := range changes.Entries {
-		fmt.Println(entry.String())
+		panic(err)
 	}
 }

@@ -13,6 +13,7 @@ mod contracts;
 mod defined_twice;
 mod file_not_mounted;
 mod file_not_readable;
+mod flux;
 mod flux_variable;
 mod formats;
 mod gitops;

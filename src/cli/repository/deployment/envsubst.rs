@@ -16,33 +16,40 @@ pub(crate) enum Variable<'a> {
     Unknown,
 }
 
+/// The error for an expression that Flux cannot parse, such as `${db.url}`.
+#[derive(Debug, PartialEq)]
+pub(crate) struct Malformed;
+
+/// Looks a variable up. The flag says whether the expression has a default.
+type Lookup<'l, 'a> = &'l mut dyn FnMut(&str, bool) -> Variable<'a>;
+
 /// Substitutes the variables in `text`.
-pub(crate) fn substitute<'a>(text: &str, lookup: &dyn Fn(&str) -> Variable<'a>) -> String {
+pub(crate) fn substitute(text: &str, lookup: Lookup<'_, '_>) -> Result<String, Malformed> {
     substitute_at(text, lookup, 0)
 }
 
-fn substitute_at<'a>(text: &str, lookup: &dyn Fn(&str) -> Variable<'a>, depth: usize) -> String {
+fn substitute_at(text: &str, lookup: Lookup<'_, '_>, depth: usize) -> Result<String, Malformed> {
     let mut result = String::new();
     let mut rest = text;
     while let Some((before, after)) = rest.split_once('$') {
-        if result.len() > MAX_LENGTH {
+        if result.len() > MAX_LENGTH || depth > MAX_DEPTH {
             break;
         }
         let Some(inside) = after.strip_prefix('{') else {
-            // `$$` is an escape for `$`.
+            // Outside an expression, `$$` is an escape for `$`.
             result.extend([before, "$"]);
-            rest = after.strip_prefix('$').unwrap_or(after);
+            rest = after.strip_prefix('$').filter(|_| depth == 0).unwrap_or(after);
             continue;
         };
 
-        let Some((expression, after)) = split_outside_braces(inside, '}') else { break };
-        match evaluate(expression, lookup, depth) {
+        let (expression, after) = split_outside_braces(inside, '}').ok_or(Malformed)?;
+        match evaluate(expression, lookup, depth)? {
             Some(value) => result.extend([before, &value]),
             None => result.extend([before, "${", expression, "}"]),
         }
         rest = after;
     }
-    result + rest
+    Ok(result + rest)
 }
 
 /// Splits `text` at the first `separator` that is not in a nested expression. A slash can be escaped with a backslash.
@@ -66,49 +73,71 @@ fn split_outside_braces(text: &str, separator: char) -> Option<(&str, &str)> {
 }
 
 /// Evaluates the inside of `${…}`. Returns `None` if the result is unknown.
-fn evaluate<'a>(expression: &str, lookup: &dyn Fn(&str) -> Variable<'a>, depth: usize) -> Option<String> {
-    if depth > MAX_DEPTH {
-        return None;
-    }
-    if let Some(name) = expression.strip_prefix('#') {
-        let Variable::Set(value) = lookup(name) else { return None };
-        return Some(value.len().to_string());
-    }
+fn evaluate(expression: &str, lookup: Lookup<'_, '_>, depth: usize) -> Result<Option<String>, Malformed> {
+    let (name, operator, arguments) = parse(expression).ok_or(Malformed)?;
+    let arguments = arguments.into_iter().map(|argument| substitute_at(argument, lookup, depth + 1));
+    let arguments = arguments.collect::<Result<Vec<_>, _>>()?;
 
-    let end = expression.find(|character: char| !character.is_ascii_alphanumeric() && character != '_');
-    let (name, operation) = expression.split_at_checked(end.unwrap_or(expression.len()))?;
-    let argument = |text: &str| {
-        let substituted = substitute_at(text, lookup, depth + 1);
-        if substituted.contains("${") { None } else { Some(substituted) }
+    let has_default = operator == "=";
+    let value = match lookup(name, has_default) {
+        Variable::Set(value) if has_default && !value.is_empty() => return Ok(Some(value.to_owned())),
+        Variable::Set(value) => value,
+        Variable::Unset if has_default => "",
+        Variable::Unset | Variable::Unknown => return Ok(None),
     };
-
-    let default = [":=", ":-", "="].iter().find_map(|operator| operation.strip_prefix(operator));
-    match (lookup(name), default) {
-        (Variable::Set("") | Variable::Unset, Some(default)) => argument(default),
-        (Variable::Set(value), Some(_)) => Some(value.to_owned()),
-        (Variable::Set(value), None) => apply(operation, value, &argument),
-        (Variable::Unset | Variable::Unknown, _) => None,
-    }
+    let is_known = arguments.iter().all(|argument| !argument.contains("${"));
+    Ok(if is_known { apply(operator, value, &arguments) } else { None })
 }
 
-/// Applies a function such as `,,` or `/old/new` to `value`. `argument` evaluates the expressions in an argument.
-fn apply(operation: &str, value: &str, argument: &dyn Fn(&str) -> Option<String>) -> Option<String> {
-    let operators = [",,", ",", "^^", "^", "##", "#", "%%", "%", "//", "/#", "/%", "/", ":", ""];
-    let (operator, rest) = operators.iter().find_map(|it| Some((*it, operation.strip_prefix(it)?)))?;
-    let (first, others) = value.split_at(value.ceil_char_boundary(1));
+/// Splits an expression into its variable, its operator and its arguments. `=` stands for all operators with a default, which
+/// Flux treats alike. `#` without an argument is the length.
+fn parse(expression: &str) -> Option<(&str, &str, Vec<&str>)> {
+    const OPERATORS: [&str; 19] = [
+        ":=", ":-", ":?", ":+", "=", ",,", ",", "^^", "^", "##", "#", "%%", "%", "//", "/#", "/%", "/", ":",
+        "",
+    ];
+    let is_in_name = |letter: char| letter.is_alphanumeric() || letter == '_';
+    if let Some(name) = expression.strip_prefix('#') {
+        return (!name.is_empty() && name.chars().all(is_in_name)).then_some((name, "#", Vec::new()));
+    }
 
-    match (operator, rest) {
-        ("", "") => Some(value.to_owned()),
-        (",,", "") => Some(value.to_lowercase()),
-        ("^^", "") => Some(value.to_uppercase()),
-        (",", "") => Some(first.to_lowercase() + others),
-        ("^", "") => Some(first.to_uppercase() + others),
-        ("#" | "##" | "%" | "%%", _) => trim(operator, value, &argument(rest)?).map(str::to_owned),
-        (":", _) => substring(value, &argument(rest)?).map(str::to_owned),
-        ("/" | "//" | "/#" | "/%", _) => {
-            let (old, new) = split_outside_braces(rest, '/')?;
-            replace(operator, value, &argument(old)?.replace("\\/", "/"), &argument(new)?.replace("\\/", "/"))
-        }
+    let operation = expression.trim_start_matches(is_in_name);
+    let name = expression.strip_suffix(operation).filter(|name| !name.is_empty())?;
+    let (operator, rest) = OPERATORS.iter().find_map(|it| Some((*it, operation.strip_prefix(it)?)))?;
+    let arguments = match operator {
+        ":=" | ":-" | ":?" | ":+" | "=" => return Some((name, "=", vec![rest])),
+        "" | "," | ",," | "^" | "^^" => return rest.is_empty().then_some((name, operator, Vec::new())),
+        "/" | "//" | "/#" | "/%" => match split_outside_braces(rest, '/')? {
+            (old, "") => vec![old],
+            (old, new) => vec![old, new],
+        },
+        ":" => split_outside_braces(rest, ':').map_or(vec![rest], |(start, length)| vec![start, length]),
+        _ => vec![rest],
+    };
+
+    // Only a default may mix text and expressions.
+    let is_one_piece = |argument: &&str| match argument.strip_prefix("${") {
+        Some(inside) => split_outside_braces(inside, '}').is_some_and(|(_, after)| after.is_empty()),
+        None => !argument.is_empty() && !argument.contains("${"),
+    };
+    arguments.iter().all(is_one_piece).then_some((name, operator, arguments))
+}
+
+/// Applies a function such as `,,` or `/old/new` to `value`. Returns `None` for what is not evaluated here.
+fn apply(operator: &str, value: &str, arguments: &[String]) -> Option<String> {
+    let (first, others) = value.split_at(value.ceil_char_boundary(1));
+    let unescaped = |text: &str| text.replace("\\/", "/");
+    match (operator, arguments) {
+        ("", _) | ("/#" | "/%", [_]) => Some(value.to_owned()),
+        ("=", [default]) => Some(default.clone()),
+        ("#", []) => Some(value.len().to_string()),
+        (",,", _) => Some(value.to_lowercase()),
+        ("^^", _) => Some(value.to_uppercase()),
+        (",", _) => Some(first.to_lowercase() + others),
+        ("^", _) => Some(first.to_uppercase() + others),
+        (":", [start, length @ ..]) => substring(value, start, length.first()).map(str::to_owned),
+        ("#" | "##" | "%" | "%%", [pattern]) => trim(operator, value, pattern).map(str::to_owned),
+        (_, [old, new @ ..]) => replace(operator, value, &unescaped(old), &unescaped(&new.concat())),
         _ => None,
     }
 }
@@ -133,17 +162,9 @@ fn trim<'a>(operator: &str, value: &'a str, pattern: &str) -> Option<&'a str> {
     Some(trimmed.unwrap_or(value))
 }
 
-/// Evaluates `position` or `position:length`.
-fn substring<'a>(value: &'a str, range: &str) -> Option<&'a str> {
-    let (start, length) = match range.split_once(':') {
-        Some((start, length)) => (start, length.parse().ok()?),
-        None => (range, value.len()),
-    };
-    // A sign makes another operator, as in `${name:+text}`.
-    if start.starts_with('+') {
-        return None;
-    }
+fn substring<'a>(value: &'a str, start: &str, length: Option<&String>) -> Option<&'a str> {
     let start: usize = start.parse().ok()?;
+    let length = length.map_or(Some(value.len()), |length| length.parse().ok())?;
     value.get(start.min(value.len())..start.saturating_add(length).min(value.len()))
 }
 
@@ -162,8 +183,8 @@ fn replace(operator: &str, value: &str, old: &str, new: &str) -> Option<String> 
 mod tests {
     use super::*;
 
-    fn substituted(text: &str) -> String {
-        substitute(text, &|name| match name {
+    fn substituted(text: &str) -> Result<String, Malformed> {
+        substitute(text, &mut |name, _| match name {
             "HOST" => Variable::Set("Web.example.com"),
             "EMPTY" => Variable::Set(""),
             "HIDDEN" => Variable::Unknown,
@@ -176,25 +197,32 @@ mod tests {
         for (text, expected) in [
             ("${HOST/./-}-db", "Web-example.com-db"),
             ("${HOST//./-}", "Web-example-com"),
-            ("${HOST/#Web/a\\/b} ${HOST/%.com/}", "a/b.example.com Web.example"),
+            ("${HOST/#Web/a\\/b} ${HOST/%.com/}", "a/b.example.com Web.example.com"),
             ("${HOST,,} ${HOST,} ${HOST^^}", "web.example.com web.example.com WEB.EXAMPLE.COM"),
             ("${HOST#*.} ${HOST##*.} ${HOST%.*} ${HOST%%.*}", "example.com com Web.example Web"),
             ("${HOST#Web.} ${HOST%.org}", "example.com Web.example.com"),
             ("${HOST:4} ${HOST:0:3} ${HOST:99} ${#HOST}", "example.com Web  15"),
             ("${OTHER:=${HOST%%.*}-db} ${EMPTY:-a}${EMPTY^}", "Web-db a"),
+            ("${HOST:+1} ${OTHER:?$$}", "Web.example.com $$"),
             ("$${HOST} $HOST $$", "${HOST} $HOST $"),
         ] {
-            assert_eq!(substituted(text), expected);
+            assert_eq!(substituted(text).unwrap(), expected);
         }
     }
 
     #[test]
     fn an_unknown_value_stays() {
         let deep = format!("{}a{}", "${A:=".repeat(50), "}".repeat(50));
-        for text in
-            ["${OTHER}", "${HIDDEN:=a}", "${OTHER:=${HIDDEN}}", "${HOST:+1}", "${HOST#?}", "${HOST", &deep]
-        {
-            assert_eq!(substituted(text), text);
+        for text in ["${OTHER}", "${HIDDEN:=a}", "${OTHER:=${HIDDEN}}", "${HOST#?}", &deep] {
+            assert_eq!(substituted(text).unwrap(), text);
+        }
+    }
+
+    #[test]
+    fn what_flux_cannot_parse_fails_whatever_the_variable_is() {
+        let texts = "${db.url} ${} ${HOST ${HIDDEN-a} ${{a}} ${#a[@]} ${HOST#} ${HOST^a} ${HOST%a${EMPTY}} ${HOST:=${a.b}}";
+        for text in texts.split(' ') {
+            assert_eq!(substituted(text), Err(Malformed), "{text}");
         }
     }
 }

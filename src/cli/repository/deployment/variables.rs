@@ -1,31 +1,48 @@
 //! Substitutes the variables of a Flux Kustomization's `spec.postBuild` into the objects of a build.
 
-use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use super::envsubst::{self, Variable};
-use super::lookup::sibling;
+use super::lookup::{describe, sibling};
 use super::written::Written;
 use crate::api::{Kind, Message};
 use crate::cli::input::yaml::{self, Node};
-use crate::cli::repository::kustomize::{Build, MAX_OBJECT_WEIGHT, OBJECT_TOO_LARGE, Stop, check_size};
+use crate::cli::repository::kustomize::{Build, MAX_OBJECT_WEIGHT, Stop, check_size};
+use crate::cli::repository::problem::{Problem, ProblemKind};
 use crate::cli::repository::resource::Resource;
+use crate::go::quote::visible;
 use crate::rules::plausibility::is_sops_ciphertext;
-use crate::scan::SecretName;
 use crate::scan::handling::{Sources, Substitution, has_exposed_placeholder};
+use crate::scan::unknown::is_unknown;
+use crate::scan::{SecretName, step};
 
 const SUBSTITUTE: &str = "kustomize.toolkit.fluxcd.io/substitute";
 const TOO_MUCH_TEXT: Message = Message::new(
     "the variables add more than 16 MiB of text to the objects",
     "shorten the variables, or split the Flux Kustomization",
 );
+const INVALID_NAME: Message = Message::new(
+    "Flux substitutes nothing, because the key on this line is no valid name for a variable",
+    "use only letters, digits and underscores, with no digit first",
+);
+const NO_STRING: Message = Message::new("the value of a Flux variable must be a string", "quote it");
+const MALFORMED: Message =
+    Message::new("Flux cannot parse a ${…} in this value", "if it is not meant for Flux, escape its $ as $$");
+const NO_YAML: Message = Message::new(
+    "this is no valid YAML once Flux has substituted its variables",
+    "Flux drops the quotes around a variable, so put those into the variable's value",
+);
+/// The maximum number of undefined variables that are reported for one object.
+const MAX_UNDEFINED: usize = 256;
 
 /// The variables that a Flux Kustomization substitutes, from its `spec.postBuild`.
 pub(crate) struct Variables {
     /// The value is `None` for a variable that is set, but unknown.
     values: BTreeMap<String, Option<String>>,
     sources: Rc<Sources>,
+    /// The entries of the sources that Flux refuses.
+    failures: Vec<Problem>,
 }
 
 impl Variables {
@@ -39,8 +56,8 @@ impl Variables {
         siblings: &[Resource],
         written: &Written,
     ) -> Option<Self> {
-        let mut variables = Self { values: BTreeMap::new(), sources: Rc::default() };
-        let mut sources = Sources::default();
+        let mut variables = Self { values: BTreeMap::new(), sources: Rc::default(), failures: Vec::new() };
+        let mut sources = Sources { owner: visible(&describe(owner)).to_string(), ..Sources::default() };
         for reference in post_build.items_at(&["substituteFrom"]) {
             let source = sibling(reference, owner, siblings);
             if source.is_none_or(|source| written.may_add_keys(source)) {
@@ -61,7 +78,7 @@ impl Variables {
                     .secret_keys
                     .extend(entries.clone().map(|(name, _)| (name.to_string(), secret.clone())));
             }
-            variables.values.extend(entries.map(|(name, _)| (name.to_string(), None)));
+            entries.for_each(|(name, value)| variables.insert(name, None, value));
         }
         variables.set(post_build.entries_at(&["substitute"]));
         variables.sources = Rc::new(sources);
@@ -75,10 +92,22 @@ impl Variables {
 
     fn set(&mut self, entries: &[yaml::Entry]) {
         for (name, value) in entries {
+            if value.text().is_none() && !value.is_null() {
+                self.failures.push(Problem::at(ProblemKind::Invalid, value, NO_STRING));
+            }
             // Flux removes the line breaks, and gets an encrypted value only after its decryption.
             let text = value.scalar().map(|text| text.replace('\n', ""));
-            self.values.insert(name.to_string(), text.filter(|text| !is_sops_ciphertext(text)));
+            self.insert(name, text.filter(|text| !is_sops_ciphertext(text)), value);
         }
+    }
+
+    fn insert(&mut self, name: &str, text: Option<String>, entry: &Node) {
+        let is_valid = name.starts_with(|first: char| !first.is_ascii_digit())
+            && name.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_');
+        if !is_valid && !is_unknown(name) {
+            self.failures.push(Problem::at(ProblemKind::Invalid, entry, INVALID_NAME));
+        }
+        self.values.insert(name.to_owned(), text);
     }
 
     /// Whether the names of all variables are known. If not, `${name:=default}` does not fall back to its default.
@@ -95,96 +124,145 @@ impl Variables {
     }
 
     pub(crate) fn key(&self) -> String {
-        format!("{:?} {}", self.values, self.is_complete())
+        format!("{:?} {} {}", self.values, self.is_complete(), self.failures.len())
     }
 
-    pub(crate) fn substitute(&self, build: &mut Build, cause: &Node) -> Result<(), Stop> {
+    /// Substitutes in each object that does not opt out. Returns what makes Flux fail.
+    pub(super) fn substitute(&self, build: &mut Build, cause: &Node) -> Result<Vec<Problem>, Stop> {
         let is_enabled = |object: &&mut Resource| {
             ["labels", "annotations"]
                 .iter()
                 .all(|map| object.node.text_at(&["metadata", map, SUBSTITUTE]) != "disabled")
         };
 
-        let complete =
-            Rc::new(Substitution { undefined: BTreeMap::new(), sources: Rc::clone(&self.sources) });
-        for object in &mut build.resources {
-            object.substitution = Some(Rc::clone(&complete));
-        }
-
-        let mut growth = 0;
+        let mut walk = Walk { failures: self.failures.clone(), ..Walk::default() };
         for object in build.resources.iter_mut().filter(is_enabled) {
             object.handling.loses_placeholders = has_placeholders_of_tenant(object);
-            let undefined = RefCell::new(BTreeSet::new());
-            let unknown = RefCell::new(BTreeSet::new());
-            let lookup = |name: &str| {
-                if matches!(self.get(name), Variable::Unknown) {
-                    unknown.borrow_mut().insert(name.to_owned());
-                }
-                if !self.values.contains_key(name) {
-                    undefined.borrow_mut().insert(name.to_owned());
-                }
-                self.get(name)
-            };
-
-            let mut substitute = |text: &str| {
-                if growth > MAX_OBJECT_WEIGHT || !text.contains("${") {
-                    return None;
-                }
-                let result = envsubst::substitute(text, &lookup);
-                growth += result.len().saturating_sub(text.len());
-                Some(result)
-            };
-            // A short value with aliases can be large once it is parsed.
-            let added = Cell::new(0);
-            let convert = |old: &Node, text: &str| {
-                let new = if added.get() > MAX_OBJECT_WEIGHT { old.clone() } else { parsed_again(old, text) };
-                added.set(added.get() + new.weight().saturating_sub(old.weight()));
-                new
-            };
-            let changed = object.node.with_strings(&mut substitute, &convert);
-            if growth > MAX_OBJECT_WEIGHT {
+            let changed = walk.node(self, &object.node, false);
+            if walk.growth > MAX_OBJECT_WEIGHT {
                 return Err(Stop::at(cause, TOO_MUCH_TEXT));
-            }
-            if added.get() > MAX_OBJECT_WEIGHT {
-                return Err(Stop::at(cause, OBJECT_TOO_LARGE));
-            }
-
-            object.unknown_variables = unknown.into_inner();
-            let undefined = undefined.into_inner();
-            if !undefined.is_empty() {
-                let substitution =
-                    Substitution::new(&object.node.to_value(), &undefined, Rc::clone(&self.sources));
-                object.substitution = Some(Rc::new(substitution));
             }
             if let Some(node) = changed {
                 check_size(&node, cause)?;
                 object.node = node;
             }
+
+            let mut undefined = BTreeMap::<_, Vec<_>>::new();
+            for (name, field) in walk.undefined.drain(..) {
+                undefined.entry(name).or_default().push(field);
+            }
+            object.substitution =
+                Some(Rc::new(Substitution { undefined, sources: Rc::clone(&self.sources) }));
+            object.unknown_variables = std::mem::take(&mut walk.unknown);
         }
-        Ok(())
+        Ok(walk.failures)
     }
+}
+
+/// What the substitution finds on its way through the objects.
+#[derive(Default)]
+struct Walk {
+    /// The variables without a default that no known source defines, each with a JSON pointer to its field.
+    undefined: Vec<(String, String)>,
+    unknown: BTreeSet<String>,
+    failures: Vec<Problem>,
+    /// By how much the objects have grown, as by [`Node::weight`].
+    growth: usize,
+}
+
+impl Walk {
+    /// Returns `None` if nothing changes in `node`.
+    fn node(&mut self, variables: &Variables, node: &Node, is_item: bool) -> Option<Node> {
+        if let Some(text) = node.text() {
+            return self.string(variables, node, text, is_item);
+        }
+
+        let mut keys = Vec::new();
+        let changed = node.with_children(|child| {
+            let (index, known) = (keys.len(), self.undefined.len());
+            let key = node.entries().get(index).map(|(key, _)| key);
+            keys.push(key.and_then(|key| self.text(variables, child, key)));
+            let changed = self.node(variables, child, key.is_none());
+            for (_, field) in self.undefined.iter_mut().skip(known) {
+                field.insert_str(0, &key.map_or_else(|| format!("/{index}"), |key| step(key)));
+            }
+            changed
+        });
+        if keys.iter().all(Option::is_none) {
+            return changed;
+        }
+
+        let entries = changed.as_ref().unwrap_or(node).entries().iter().cloned().zip(keys);
+        Some(node.with_entries(entries.map(|((old, value), new)| (new.map_or(old, Into::into), value))))
+    }
+
+    /// Flux writes the object as YAML, substitutes in that text, and parses it again. So a value can lose the quotes of its
+    /// variable, get another type, or break the YAML.
+    fn string(&mut self, variables: &Variables, node: &Node, text: &str, is_item: bool) -> Option<Node> {
+        if !text.contains('$') {
+            return None;
+        }
+        // Such a text is written as a block or in double quotes, where few values change the syntax.
+        if text.contains(|letter: char| letter.is_control() || letter.len_utf16() > 1) {
+            return self.text(variables, node, text).map(|text| node.with_text(&text));
+        }
+
+        let scalar = self.text(variables, node, &as_yaml(text))?;
+        let document = format!("{} {scalar}\n", if is_item { "-" } else { "key:" });
+        let parsed = yaml::trees(&document, None).next().and_then(|(_, tree)| tree.ok());
+        let Some(value) = parsed.as_ref().and_then(|tree| tree.node.children().next()) else {
+            // The value of an unknown variable may mend the syntax.
+            if !scalar.contains("${") {
+                self.failures.push(Problem::at(ProblemKind::Invalid, node, NO_YAML));
+            }
+            return None;
+        };
+
+        // A short value with aliases can be large once it is parsed.
+        self.growth += value.weight().saturating_sub(node.weight() + scalar.len());
+        (self.growth <= MAX_OBJECT_WEIGHT).then(|| node.with_value(value.to_value()))
+    }
+
+    /// Substitutes in `text`, which is the key or the value of `node`. Returns `None` if it stays as it is.
+    fn text(&mut self, variables: &Variables, node: &Node, text: &str) -> Option<String> {
+        if self.growth > MAX_OBJECT_WEIGHT || !text.contains('$') {
+            return None;
+        }
+
+        let mut undefined = BTreeSet::new();
+        let result = envsubst::substitute(text, &mut |name, has_default| {
+            if !has_default && !variables.values.contains_key(name) {
+                undefined.insert(name.to_owned());
+            }
+            if matches!(variables.get(name), Variable::Unknown) {
+                self.unknown.insert(name.to_owned());
+            }
+            variables.get(name)
+        });
+        let room = MAX_UNDEFINED.saturating_sub(self.undefined.len());
+        self.undefined.extend(undefined.into_iter().take(room).map(|name| (name, String::new())));
+
+        let Ok(result) = result else {
+            self.failures.push(Problem::at(ProblemKind::Invalid, node, MALFORMED));
+            return None;
+        };
+        self.growth += result.len().saturating_sub(text.len());
+        (result != text).then_some(result)
+    }
+}
+
+/// Writes one line of text as Go's YAML library does, which quotes only where the syntax demands it.
+fn as_yaml(text: &str) -> String {
+    let needs_quotes = text.starts_with(|first| " #,[]{}&*!|>'\"%@`".contains(first))
+        || ["- ", "? ", "---", "..."].iter().any(|start| text.starts_with(start))
+        || text.contains(": ")
+        || text.contains(" #")
+        || text.ends_with([' ', ':']);
+    if needs_quotes { format!("'{}'", text.replace('\'', "''")) } else { text.to_owned() }
 }
 
 fn has_placeholders_of_tenant(object: &Resource) -> bool {
     let mut templates = object.node.entries_at(&["spec", "delivery", "keys"]).iter();
     Kind::of(object.api_version(), object.kind()) == Some(Kind::PostgreSQLTenant)
         && templates.any(|(_, template)| template.text().is_some_and(has_exposed_placeholder))
-}
-
-/// Returns the value that the string `node` has after it became `text`.
-///
-/// Flux substitutes in the object's YAML, and then parses it. So a value that is just `${name}` loses the quotes of the
-/// variable, and may become a boolean, a list or a map. A number stays a string, which no rule tells apart.
-fn parsed_again(node: &Node, text: &str) -> Node {
-    let written = node.text().unwrap_or_default();
-    let is_whole = written.starts_with("${") && written.ends_with('}') && !written.contains('\n');
-    let has_type = text.starts_with(['"', '\'', '[', '{']) || matches!(text, "true" | "false");
-    if is_whole
-        && has_type
-        && !text.contains("${")
-        && let Some((_, Ok(tree))) = yaml::trees(text, None).next()
-    {
-        return node.with_value(tree.node.to_value());
-    }
-    node.with_text(text)
 }

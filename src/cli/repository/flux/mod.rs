@@ -4,7 +4,7 @@ mod release;
 mod source_path;
 
 use self::source_path::within_source;
-use super::deployment::{Method, Origin, Origins, Reader, Source, Variables, fields};
+use super::deployment::{Flux, Method, Origin, Origins, Packing, Reader, Source, Variables, fields};
 use super::resource::Resource;
 use crate::cli::input::yaml::Node;
 use crate::scan::handling::Handling;
@@ -119,13 +119,18 @@ fn read_kustomization(reader: &mut Reader<'_, '_>, object: &Resource, settings: 
     reader.skip_unknown(Some(settings), "spec", SPEC);
     reader.skip_unknown(settings.get("postBuild"), "spec.postBuild", POST_BUILD);
 
-    let method = Method::Flux {
+    let source = settings.get("sourceRef");
+    let kind = source.or(object.node.field(&["spec", "sync"])).map_or_default(|it| it.text_at(&["kind"]));
+    let method = Method::Flux(Flux {
         edits: reader.edits(settings, &EDITS, &folder),
         variables: settings.get("postBuild").and_then(|post_build| {
             Variables::new(post_build, object, &reader.holder.resources, reader.written)
         }),
-        ignore: settings.get("sourceRef").and_then(|reference| reader.origins.ignore_of(reference)),
-    };
+        packing: Packing {
+            is_from_git: kind == "GitRepository",
+            ignore: source.and_then(|reference| reader.origins.ignore_of(reference)),
+        },
+    });
 
     let common_metadata = settings.get("commonMetadata").cloned().unwrap_or_default();
     let handling = Handling {
@@ -135,5 +140,7 @@ fn read_kustomization(reader: &mut Reader<'_, '_>, object: &Resource, settings: 
             && settings.get("decryption").is_none(),
         ..Handling::default()
     };
+    // A FluxInstance can also add `postBuild`.
+    reader.deployment.may_be_patched = object.node.field(&["spec", "kustomize"]).is_some();
     reader.deployment.sources.push(Source { common_metadata, handling, ..Source::new(path, folder, method) });
 }

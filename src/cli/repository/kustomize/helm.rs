@@ -35,7 +35,7 @@ impl Builder<'_> {
         kustomization: &Kustomization,
     ) -> Result<(), Stop> {
         let folder = &kustomization.folder;
-        for chart in charts(kustomization) {
+        for chart in kustomization.charts() {
             self.add_chart(build, kustomization, chart)?;
         }
 
@@ -71,7 +71,7 @@ impl Builder<'_> {
         let mut releases = Vec::new();
         for kustomization in self.kustomizations.values().flatten() {
             let paths = &mut self.loader.paths;
-            releases.extend(charts(kustomization).filter_map(|chart| release(paths, kustomization, chart)));
+            releases.extend(kustomization.charts().filter_map(|chart| release(paths, kustomization, chart)));
         }
         // The namespace of the others is known only during the build.
         releases.retain(|release| release.namespace.is_some());
@@ -137,10 +137,6 @@ impl Builder<'_> {
         }
         build.append([Resource::generated(node)], chart)
     }
-}
-
-fn charts(kustomization: &Kustomization) -> impl Iterator<Item = &Node> {
-    kustomization.list("helmCharts").iter().chain(kustomization.list("helmChartInflationGenerator"))
 }
 
 /// Orders the sources of a chart's values so that a later one overrides an earlier one.

@@ -17,7 +17,7 @@ use crate::gitops::{REVOKE, SYSTEM, contract, deployment, namespace, tenant};
 fn reconcile(gitops: &GitOpsCluster, name: &str, objects: &[Value], wait: &str) -> Output {
     static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| go::build("flux"));
     let mut flux = Command::new(&*PROGRAM);
-    flux.args(["-name", name, "-wait", wait, "-inventory"]);
+    flux.args(["reconcile", "-name", name, "-wait", wait, "-inventory"]);
     flux.arg(gitops.cluster.folder().join(format!("{name}.inventory")));
     gitops.run(flux, &objects.iter().map(Value::to_string).collect::<Vec<_>>().join("\n"))
 }
