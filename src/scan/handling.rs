@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::redraw::Redrawn;
 use super::sops::Encrypted;
-use super::{ObjectRef, SecretName, redact, steps, word_at};
+use super::{ObjectRef, redact, steps, word_at};
 use crate::api::postgresql_tenant::delivery::placeholders;
 use crate::go::quote::quote_bounded;
 
@@ -58,8 +58,6 @@ pub(crate) struct Deployment<'a> {
 pub(crate) struct Sources {
     /// The kind and name of the Kustomization.
     pub(crate) owner: String,
-    /// The variables that Secrets define, each with its Secret.
-    pub(crate) secret_keys: BTreeMap<String, SecretName>,
     /// The names of the ConfigMaps and Secrets whose keys are not known.
     pub(crate) unread: BTreeSet<String>,
 }
@@ -110,10 +108,9 @@ impl Substitution {
 }
 
 impl EmptiedValue<'_> {
-    /// `by` is the Kustomization that applies `object`.
-    pub(crate) fn summary(&self, object: &ObjectRef, by: &str) -> String {
+    pub(crate) fn summary(&self, object: &ObjectRef, Sources { owner, .. }: &Sources) -> String {
         format!(
-            "the key {} of {object} uses a variable that no substitution source of {by} defines, so Flux replaces it \
+            "the key {} of {object} uses a variable that no substitution source of {owner} defines, so Flux replaces it \
              with nothing, or fails",
             quote_bounded(redact::key(&self.key))
         )

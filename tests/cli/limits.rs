@@ -98,7 +98,7 @@ fn a_variable_counts_with_the_size_that_it_has_once_it_is_parsed() {
     repository
         .file("app/all.yaml", &format!("{}x: [{}]\n", external("mail", "token"), "'${V}', ".repeat(2_000)));
 
-    assert_refused(&repository, ".", "16 MiB or 200 levels");
+    assert_refused(&repository, ".", "more than 16 MiB of text");
 }
 
 #[test]

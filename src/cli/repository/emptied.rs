@@ -27,7 +27,7 @@ impl Root {
                 let without = |text: String, name: &&str| text.replace(&format!("${{{name}}}"), "");
                 let text = value.variables.iter().fold(old.text_at(&[]).to_owned(), without);
                 let mark = ["metadata", "annotations", &format!("{prefix}{index}")];
-                let problem = old.with_text(&value.summary(&reference, &substitution.sources.owner));
+                let problem = old.with_text(&value.summary(&reference, &substitution.sources));
                 secret.node = secret.node.with_field(&path, old.with_text(&text)).with_field(&mark, problem);
             }
         }

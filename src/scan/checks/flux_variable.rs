@@ -8,15 +8,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Scope;
 use crate::api::postgresql_tenant::delivery::placeholders;
 use crate::go::quote::quote_bounded;
-use crate::rules::suggestion::nearest;
 use crate::rules::text::first_of;
-use crate::scan::handling::{DEFINE_OR_ESCAPE, Sources, Substitution};
+use crate::scan::handling::{DEFINE_OR_ESCAPE, Sources};
 use crate::scan::makers::Maker;
 use crate::scan::roots::Root;
 use crate::scan::{Finding, ObjectRef, ScanReason, SecretName, Use, Way};
 
-/// How many letters an abbreviation may drop at the end, as `DB_PASS` does from `DB_PASSWORD`.
-const MAX_ABBREVIATION: usize = 4;
 /// The maximum number of variables in one message.
 const MAX_LISTED: usize = 6;
 
@@ -33,87 +30,37 @@ pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
     let mut findings = Vec::new();
     for (object, substitution) in incomplete.values() {
         let sources = &*substitution.sources;
-        let in_values = in_values(scope, object, substitution, &mut findings);
+        let warning =
+            |summary| Finding::warning(ScanReason::VariableNotDefined, object, summary, DEFINE_OR_ESCAPE);
 
         // `PlaceholderSubstituted` reports the placeholders of a Tenant.
-        let is_reported = |name: &str| {
-            in_values.contains(name) || object.is_tenant() && placeholders().any(|it| it == name)
-        };
+        let mut reported: BTreeSet<&str> = placeholders().filter(|_| object.is_tenant()).collect();
+        for value in substitution.emptied_values(object) {
+            let secret = scope.facts.makers.of_object(object).first().map(Maker::target);
+            let finding = warning(value.summary(object, sources)).at(value.field);
+            findings.push(Finding { secret, key: Some(value.key), ..finding });
+            reported.extend(value.variables);
+        }
+
         let mut others = Vec::new();
-        for (name, fields) in substitution.undefined.iter().filter(|(name, _)| !is_reported(name)) {
+        for (name, fields) in
+            substitution.undefined.iter().filter(|(name, _)| !reported.contains(name.as_str()))
+        {
             let Some(field) = fields.first() else { continue };
-            match unescaped(scope, &variables, object, sources, name)
-                .or_else(|| mistyped(object, sources, name))
-            {
+            match unescaped(scope, &variables, object, sources, name) {
                 Some(finding) => findings.push(finding.at(field)),
-                None => others.push((name.as_str(), field)),
+                None => others.push((name, field)),
             }
         }
 
         if let Some((_, field)) = others.first().filter(|_| sources.unread.is_empty()) {
-            let names: Vec<_> = others.iter().map(|(name, _)| *name).collect();
-            findings.push(undefined(object, sources, &names, DEFINE_OR_ESCAPE).at(field));
+            let names = first_of(others.iter().map(|(name, _)| quote_bounded(name)), MAX_LISTED);
+            let summary =
+                format!("{object} uses {names}, which no substitution source of {} defines", sources.owner);
+            findings.push(warning(summary).at(field));
         }
     }
     findings
-}
-
-/// Reports the values of a Secret that lose a part. Returns their variables.
-fn in_values<'a>(
-    scope: &Scope<'_>,
-    object: &ObjectRef,
-    substitution: &'a Substitution,
-    findings: &mut Vec<Finding>,
-) -> BTreeSet<&'a str> {
-    let sources = &*substitution.sources;
-    let secret = scope.facts.makers.of_object(object).first().map(Maker::target);
-    let mut variables = BTreeSet::new();
-    for value in substitution.emptied_values(object) {
-        let remedy = match value.variables.iter().find_map(|name| similar_key(sources, name)) {
-            Some((meant, source)) => did_you_mean(meant, source),
-            None => DEFINE_OR_ESCAPE.to_owned(),
-        };
-        let summary = value.summary(object, &sources.owner);
-        let finding = Finding::warning(ScanReason::VariableNotDefined, object, summary, &remedy);
-        findings.push(Finding { secret: secret.clone(), key: Some(value.key), ..finding.at(value.field) });
-        variables.extend(value.variables);
-    }
-    variables
-}
-
-fn mistyped(object: &ObjectRef, sources: &Sources, name: &str) -> Option<Finding> {
-    let (meant, source) = similar_key(sources, name).filter(|_| sources.unread.is_empty())?;
-    Some(undefined(object, sources, &[name], &did_you_mean(meant, source)).about(source, Some(name)))
-}
-
-fn undefined(object: &ObjectRef, sources: &Sources, names: &[&str], remedy: &str) -> Finding {
-    let summary = format!(
-        "{object} uses the {} {}, which no substitution source of {} defines",
-        if names.len() == 1 { "variable" } else { "variables" },
-        first_of(names.iter().map(|name| quote_bounded(name)), MAX_LISTED),
-        sources.owner
-    );
-    Finding::warning(ScanReason::VariableNotDefined, object, summary, remedy)
-}
-
-/// The key of a Secret among the sources that `name` may be a typo for.
-fn similar_key<'a>(sources: &'a Sources, name: &str) -> Option<(&'a str, &'a SecretName)> {
-    let mut keys = sources.secret_keys.keys().map(String::as_str);
-    let meant = nearest(name, keys.clone())
-        .or_else(|| keys.find(|key| is_abbreviation(key, name) || is_abbreviation(name, key)))?;
-    Some((meant, sources.secret_keys.get(meant)?))
-}
-
-fn is_abbreviation(short: &str, long: &str) -> bool {
-    short.len() > MAX_ABBREVIATION
-        && long.strip_prefix(short).is_some_and(|rest| rest.len() <= MAX_ABBREVIATION)
-}
-
-fn did_you_mean(key: &str, source: &SecretName) -> String {
-    format!(
-        "{source} has the key {}: did you mean that? If the text is not a variable, escape its $ as $$",
-        quote_bounded(key)
-    )
 }
 
 fn unescaped(

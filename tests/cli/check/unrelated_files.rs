@@ -56,7 +56,7 @@ fn what_is_in_use_or_may_hide_a_covenant_object_fails() {
 
     for files in [
         &[
-            ("other/kustomization.yaml", INVALID),
+            ("other/kustomization.yaml", "resources: all.yaml\n"),
             ("other/all.yaml", SERVICE),
             ("cluster/other.yaml", &deployer),
         ][..],

@@ -14,9 +14,8 @@ fn a_flux_variable_is_reported_only_if_all_sources_are_known() {
     let with_unread_source = FROM_SETTINGS.replace('[', "[{kind: ConfigMap, name: other}, ");
 
     for (sources, text, findings) in [
-        (FROM_SETTINGS, "${MAIL_PASSWORD}", WARNING),
-        (FROM_SETTINGS, "${MIAL_PASS}", WARNING),
-        (FROM_SETTINGS, "${MAIL_PASS} $${MIAL_PASS} ${MAIL_PAS:=none} ${HOME}", ""),
+        (FROM_SETTINGS, "${MIAL_PASS} ${HOME}", WARNING),
+        (FROM_SETTINGS, "${MAIL_PASS} $${MIAL_PASS} ${MAIL_PAS:=none}", ""),
         (&with_unread_source, "${MIAL_PASS}", ""),
     ] {
         repository.kustomization(
@@ -29,13 +28,12 @@ fn a_flux_variable_is_reported_only_if_all_sources_are_known() {
         );
 
         assert_eq!(repository.file("app/web.yaml", &pod).scan(&[]), expected(0, findings), "{text}");
-        let report = repository.run(&["scan", ".", "-o", "json"]).json();
-        assert_eq!(report["secrets"][0]["result"] == "Ok", findings.is_empty(), "{report}");
     }
 }
 
 const REGION: &str = ", postBuild: {substitute: {region: north}}";
 const FROM_UNREAD: &str = ", postBuild: {substituteFrom: [{kind: ConfigMap, name: site}]}";
+const NOT_DEFINED: &str = "warning VariableNotDefined";
 const NOT_ESCAPED: &str = "warning VariableNotEscaped";
 
 /// Scans `objects` as a Kustomization with `post_build` applies them. Returns the findings without their positions.
@@ -65,7 +63,7 @@ fn a_variable_that_a_container_gets_from_a_secret_must_be_escaped() {
     for (post_build, script, findings) in [
         (REGION, "upload --key ${S3_KEY}", NOT_ESCAPED),
         (FROM_UNREAD, "upload --key ${S3_KEY}", NOT_ESCAPED),
-        (REGION, "upload --key $${S3_KEY} $S3_KEY $(S3_KEY) ${S3_KEY:=a} ${region} ${HOME}", ""),
+        (REGION, "upload --key $${S3_KEY} $S3_KEY $(S3_KEY) ${S3_KEY:=a} ${region}", ""),
         (&with_later_source, "upload --key ${S3_KEY}", ""),
         ("", "upload --key ${S3_KEY}", ""),
     ] {
@@ -94,10 +92,10 @@ fn the_variable_may_come_through_env_from_or_helm_values_and_be_used_in_another_
 
     for (user, findings) in [
         (with_container(json!({"envFrom": [{"secretRef": {"name": "s3"}}]})), NOT_ESCAPED),
-        (with_container(json!({"envFrom": [{"secretRef": {"name": "s3"}, "prefix": "OLD_"}]})), ""),
+        (with_container(json!({"envFrom": [{"secretRef": {"name": "s3"}, "prefix": "OLD_"}]})), NOT_DEFINED),
         (release(json!({"env": {"S3_KEY": {"valueFrom": reference}}})), NOT_ESCAPED),
         (release(json!({"envFrom": [{"secretRef": {"name": "s3"}}]})), NOT_ESCAPED),
-        (release(json!({"existingSecret": "s3"})), ""),
+        (release(json!({"existingSecret": "s3"})), NOT_DEFINED),
     ] {
         assert_eq!(found(&repository, REGION, &[s3(), script.clone(), user.clone()]), findings, "{user}");
     }
@@ -116,20 +114,19 @@ fn a_variable_is_meant_for_flux_if_it_fills_the_secret_or_a_source_elsewhere_def
 
 #[test]
 fn an_undefined_variable_in_a_secret_is_a_warning_that_shows_no_part_of_the_value() {
-    const WARNING: &str = "warning VariableNotDefined";
     let repository = Repository::new("emptied-value");
     let plain = |token: &str| secret("mail", json!({"token": token}));
     let mut encoded = secret("mail", json!({}));
     encoded["data"] = json!({"token": "${CANARY}"});
 
     for (post_build, maker, findings) in [
-        (REGION, plain("${CANARY}"), WARNING),
-        (REGION, plain("a${CANARY}b${CANARY2}"), WARNING),
-        (REGION, encoded, WARNING),
+        (REGION, plain("${CANARY}"), NOT_DEFINED),
+        (REGION, plain("a${CANARY}b${CANARY2}"), NOT_DEFINED),
+        (REGION, encoded, NOT_DEFINED),
         (
             REGION,
             external("mail", "id", json!({"template": {"data": {"token": "{{ .id }}:${CANARY}"}}})),
-            WARNING,
+            NOT_DEFINED,
         ),
         (REGION, plain("a-${region}-$${CANARY}-${CANARY:=b}"), ""),
         (FROM_UNREAD, plain("${CANARY}"), ""),

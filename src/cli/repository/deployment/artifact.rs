@@ -25,8 +25,7 @@ static DEFAULT_RULES: LazyLock<Gitignore> = LazyLock::new(|| compile(&[
 const BY_RULE: Message = Message::new("Flux ignores the files that match a pattern here", "");
 const BY_DEFAULT: Message =
     Message::new("Flux ignores such a file by default", "to keep it, name it after a ! in .sourceignore");
-pub(super) const LINK: Message =
-    Message::new("Flux drops links, and this path has one", "use the link's target");
+const LINK: Message = Message::new("Flux drops links, and this path has one", "use the link's target");
 const NOT_IN_GIT: Message = Message::new("Git ignores this file", "commit it, encrypted if it is secret");
 
 /// How a Flux source packs the repository.

@@ -10,14 +10,8 @@ use crate::rules::facts::WorkloadFacts;
 use crate::scan::sops::is_ciphertext;
 use crate::scan::unknown::is_unknown;
 
-/// The built-in groups that allow other names than DNS subdomains.
-const FREE_NAMES: [&str; 5] = [
-    "apiregistration.k8s.io",
-    "certificates.k8s.io",
-    "flowcontrol.apiserver.k8s.io",
-    "policy",
-    "rbac.authorization.k8s.io",
-];
+/// The built-in kinds that allow other names than DNS subdomains, besides those of RBAC.
+const FREE_NAMES: [&str; 4] = ["APIService", "CertificateSigningRequest", "IPAddress", "PodDisruptionBudget"];
 const MAX_LABEL: usize = 63;
 
 /// What is wrong with a field, and its remedy.
@@ -31,36 +25,27 @@ const NO_STRING: Flaw = (
 );
 const ENCRYPTED_NUMBER: Flaw = ("this value is no string once it is decrypted", "quote it with sops edit");
 const NO_API_VERSION: Flaw = ("it has no apiVersion", "add one");
-const VARIABLE: Flaw = ("nothing substitutes the variable on this line", "define it in spec.postBuild");
-
-#[derive(Default)]
-pub(super) struct Refusals {
-    pub(super) certain: Vec<Problem>,
-    /// Those of variables that the Kustomization does not substitute. Its own deployer may give it a `postBuild`.
-    pub(super) unsubstituted: Vec<Problem>,
-}
+const VARIABLE: Flaw = ("no postBuild in the input substitutes this variable", "define it there");
 
 /// `written` is the object before the substitution.
-pub(super) fn refusals(object: &Resource, written: &Node, common_metadata: &Node) -> Refusals {
-    let mut refusals = Refusals::default();
+pub(super) fn refusals(object: &Resource, written: &Node, common_metadata: &Node) -> Vec<Problem> {
     if object.is_replaceable || object.is_skipped_by_flux() || is_unknown(object.kind()) {
-        return refusals;
+        return Vec::new();
     }
 
-    let flaws = [of_metadata(object, common_metadata), of_data(object, written), of_workload(object)];
-    for (field, flaw) in flaws.into_iter().flatten() {
+    let problem = |(field, flaw): (&Node, Flaw)| {
         let text = field.text_at(&[]);
-        let (list, (flaw, remedy)) = match flaw {
-            _ if text.contains("${") && object.substitution.is_none() => {
-                (&mut refusals.unsubstituted, VARIABLE)
-            }
-            _ if is_unknown(text) && flaw != ENCRYPTED_NUMBER => continue,
-            _ => (&mut refusals.certain, flaw),
+        let (kind, (flaw, remedy)) = match flaw {
+            // A parent's patch or an admission webhook may give the Kustomization a `postBuild`.
+            _ if text.contains("${") && object.substitution.is_none() => (ProblemKind::Plugin, VARIABLE),
+            _ if is_unknown(text) && flaw != ENCRYPTED_NUMBER => return None,
+            _ => (ProblemKind::Invalid, flaw),
         };
         let summary = format!("Flux cannot apply a {}, because {flaw}", object.kind());
-        list.push(Problem::at(ProblemKind::Invalid, field, message(summary, remedy)));
-    }
-    refusals
+        Some(Problem::at(kind, field, message(summary, remedy)))
+    };
+    let flaws = [of_metadata(object, common_metadata), of_data(object, written), of_workload(object)];
+    flaws.into_iter().flatten().filter_map(problem).collect()
 }
 
 fn of_metadata<'a>(object: &'a Resource, common_metadata: &Node) -> Vec<(&'a Node, Flaw)> {
@@ -72,8 +57,8 @@ fn of_metadata<'a>(object: &'a Resource, common_metadata: &Node) -> Vec<(&'a Nod
 
     let name = object.name();
     // `SecretRefused` reports the other names of a Secret.
-    let is_checked = !FREE_NAMES.contains(&object.group_and_version().0)
-        && (object.kind() != "Secret" || name.contains("${"));
+    let is_free = FREE_NAMES.contains(&object.kind()) || object.api_version().starts_with("rbac.");
+    let is_checked = !is_free && (object.kind() != "Secret" || name.contains("${"));
     if is_checked && !name.is_empty() && !is_dns_subdomain(name) {
         flaws.push((metadata.nearest(["name"]), NAME));
     }

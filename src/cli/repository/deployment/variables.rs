@@ -8,18 +8,18 @@ use super::lookup::{describe, sibling};
 use super::written::Written;
 use crate::api::{Kind, Message};
 use crate::cli::input::yaml::{self, Node};
-use crate::cli::repository::kustomize::{Build, MAX_OBJECT_WEIGHT, Stop, check_size};
+use crate::cli::repository::kustomize::{Build, MAX_OBJECT_WEIGHT, Stop};
 use crate::cli::repository::problem::{Problem, ProblemKind};
 use crate::cli::repository::resource::Resource;
 use crate::go::quote::visible;
 use crate::rules::plausibility::is_sops_ciphertext;
 use crate::scan::handling::{Sources, Substitution, has_exposed_placeholder};
+use crate::scan::step;
 use crate::scan::unknown::is_unknown;
-use crate::scan::{SecretName, step};
 
 const SUBSTITUTE: &str = "kustomize.toolkit.fluxcd.io/substitute";
 const TOO_MUCH_TEXT: Message = Message::new(
-    "the variables add more than 16 MiB of text to the objects",
+    "the variables add more than 16 MiB of text to the objects, or nest one over 200 levels",
     "shorten the variables, or split the Flux Kustomization",
 );
 const INVALID_NAME: Message = Message::new(
@@ -42,7 +42,7 @@ pub(crate) struct Variables {
     values: BTreeMap<String, Option<String>>,
     sources: Rc<Sources>,
     /// The entries of the sources that Flux refuses.
-    failures: Vec<Problem>,
+    failures: BTreeSet<Problem>,
 }
 
 impl Variables {
@@ -56,7 +56,8 @@ impl Variables {
         siblings: &[Resource],
         written: &Written,
     ) -> Option<Self> {
-        let mut variables = Self { values: BTreeMap::new(), sources: Rc::default(), failures: Vec::new() };
+        let mut variables =
+            Self { values: BTreeMap::new(), sources: Rc::default(), failures: BTreeSet::new() };
         let mut sources = Sources { owner: visible(&describe(owner)).to_string(), ..Sources::default() };
         for reference in post_build.items_at(&["substituteFrom"]) {
             let source = sibling(reference, owner, siblings);
@@ -72,12 +73,6 @@ impl Variables {
                 continue;
             }
             let entries = ["data", "stringData"].iter().flat_map(|map| source.node.entries_at(&[map]));
-            if source.kind() == "Secret" {
-                let secret = SecretName::new(source.namespace(), source.name());
-                sources
-                    .secret_keys
-                    .extend(entries.clone().map(|(name, _)| (name.to_string(), secret.clone())));
-            }
             entries.for_each(|(name, value)| variables.insert(name, None, value));
         }
         variables.set(post_build.entries_at(&["substitute"]));
@@ -93,7 +88,7 @@ impl Variables {
     fn set(&mut self, entries: &[yaml::Entry]) {
         for (name, value) in entries {
             if value.text().is_none() && !value.is_null() {
-                self.failures.push(Problem::at(ProblemKind::Invalid, value, NO_STRING));
+                self.failures.insert(Problem::at(ProblemKind::Invalid, value, NO_STRING));
             }
             // Flux removes the line breaks, and gets an encrypted value only after its decryption.
             let text = value.scalar().map(|text| text.replace('\n', ""));
@@ -105,7 +100,7 @@ impl Variables {
         let is_valid = name.starts_with(|first: char| !first.is_ascii_digit())
             && name.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_');
         if !is_valid && !is_unknown(name) {
-            self.failures.push(Problem::at(ProblemKind::Invalid, entry, INVALID_NAME));
+            self.failures.insert(Problem::at(ProblemKind::Invalid, entry, INVALID_NAME));
         }
         self.values.insert(name.to_owned(), text);
     }
@@ -128,7 +123,7 @@ impl Variables {
     }
 
     /// Substitutes in each object that does not opt out. Returns what makes Flux fail.
-    pub(super) fn substitute(&self, build: &mut Build, cause: &Node) -> Result<Vec<Problem>, Stop> {
+    pub(super) fn substitute(&self, build: &mut Build, cause: &Node) -> BTreeSet<Problem> {
         let is_enabled = |object: &&mut Resource| {
             ["labels", "annotations"]
                 .iter()
@@ -139,12 +134,10 @@ impl Variables {
         for object in build.resources.iter_mut().filter(is_enabled) {
             object.handling.loses_placeholders = has_placeholders_of_tenant(object);
             let changed = walk.node(self, &object.node, false);
-            if walk.growth > MAX_OBJECT_WEIGHT {
-                return Err(Stop::at(cause, TOO_MUCH_TEXT));
-            }
-            if let Some(node) = changed {
-                check_size(&node, cause)?;
-                object.node = node;
+            object.node = changed.unwrap_or_else(|| object.node.clone());
+            if walk.growth > MAX_OBJECT_WEIGHT || object.node.depth() > yaml::MAX_DEPTH {
+                build.stop(Stop::at(cause, TOO_MUCH_TEXT));
+                break;
             }
 
             let mut undefined = BTreeMap::<_, Vec<_>>::new();
@@ -155,7 +148,7 @@ impl Variables {
                 Some(Rc::new(Substitution { undefined, sources: Rc::clone(&self.sources) }));
             object.unknown_variables = std::mem::take(&mut walk.unknown);
         }
-        Ok(walk.failures)
+        walk.failures
     }
 }
 
@@ -165,7 +158,7 @@ struct Walk {
     /// The variables without a default that no known source defines, each with a JSON pointer to its field.
     undefined: Vec<(String, String)>,
     unknown: BTreeSet<String>,
-    failures: Vec<Problem>,
+    failures: BTreeSet<Problem>,
     /// By how much the objects have grown, as by [`Node::weight`].
     growth: usize,
 }
@@ -213,7 +206,7 @@ impl Walk {
         let Some(value) = parsed.as_ref().and_then(|tree| tree.node.children().next()) else {
             // The value of an unknown variable may mend the syntax.
             if !scalar.contains("${") {
-                self.failures.push(Problem::at(ProblemKind::Invalid, node, NO_YAML));
+                self.failures.insert(Problem::at(ProblemKind::Invalid, node, NO_YAML));
             }
             return None;
         };
@@ -243,7 +236,7 @@ impl Walk {
         self.undefined.extend(undefined.into_iter().take(room).map(|name| (name, String::new())));
 
         let Ok(result) = result else {
-            self.failures.push(Problem::at(ProblemKind::Invalid, node, MALFORMED));
+            self.failures.insert(Problem::at(ProblemKind::Invalid, node, MALFORMED));
             return None;
         };
         self.growth += result.len().saturating_sub(text.len());

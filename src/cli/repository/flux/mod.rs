@@ -140,7 +140,5 @@ fn read_kustomization(reader: &mut Reader<'_, '_>, object: &Resource, settings: 
             && settings.get("decryption").is_none(),
         ..Handling::default()
     };
-    // A FluxInstance can also add `postBuild`.
-    reader.deployment.may_be_patched = object.node.field(&["spec", "kustomize"]).is_some();
     reader.deployment.sources.push(Source { common_metadata, handling, ..Source::new(path, folder, method) });
 }

@@ -27,8 +27,6 @@ pub(super) struct Case {
     pub(super) source: Value,
     /// The ConfigMap or Secret of `substituteFrom`, or null.
     variables: Value,
-    /// Whether the repository shows what deploys the Flux Kustomization.
-    pub(super) has_parent: bool,
     others: BTreeMap<String, String>,
 }
 
@@ -72,7 +70,6 @@ impl Default for Case {
             flux,
             source: json!({"url": "https://example.com/shop/config"}),
             variables: Value::Null,
-            has_parent: true,
             others: BTreeMap::new(),
         }
     }
@@ -158,14 +155,12 @@ impl Case {
     pub(super) fn files(&self) -> BTreeMap<String, String> {
         let flux = |name, spec| flux_object("kustomize.toolkit.fluxcd.io/v1", "Kustomization", name, spec);
         let source = flux_object("source.toolkit.fluxcd.io/v1", "GitRepository", "flux-system", &self.source);
+        let bootstrap = flux_spec("./cluster");
         let mut files = BTreeMap::from([
+            ("cluster/sync.yaml".to_owned(), yaml(&[&flux("flux-system", &bootstrap)])),
             (SETTINGS.to_owned(), yaml(&[&flux("app", &self.flux), &source, &self.variables])),
             ("app/web.yaml".to_owned(), yaml(&[&self.web])),
         ]);
-        let parent = flux_spec("./cluster");
-        if self.has_parent {
-            files.insert("cluster/sync.yaml".to_owned(), yaml(&[&flux("flux-system", &parent)]));
-        }
 
         let mut resources = vec![json!("web.yaml")];
         if !self.secret.is_null() {

@@ -102,8 +102,7 @@ const SUBSTITUTION: &[Row] = &[
     ("escapes", FINE, |it| it.variable("A", "a").env(json!("$${db.url} $$ $HOME"))),
     ("an undefined variable", "VariableNotDefined app/web.yaml", |it| it.variable("A", "a").env(json!("a-${ZONE^^}"))),
     ("capitals in a name", "name is not valid", |it| it.variable("TIER", "Gold").set("/metadata/name", json!("web-${TIER}"))),
-    ("no postBuild", "app/mail.yaml: Flux cannot apply a Secret, because nothing substitutes", staged),
-    ("no postBuild and no parent", NOT_EVALUATED, |it| { it.has_parent = false; staged(it) }),
+    ("no postBuild", NOT_EVALUATED, staged),
 ];
 
 #[rustfmt::skip]
