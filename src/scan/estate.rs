@@ -8,6 +8,7 @@ use super::checks::{self, Manifest};
 use super::collect::Facts;
 use super::collect::users::{Collected, user_identity};
 use super::handling::Deployment;
+use super::sops::Encrypted;
 use super::{Finding, Generated, Identity, ObjectRef, Row, SecretName, Settings, contracts};
 use crate::rules::facts::{Lookup, SecretFacts};
 use crate::rules::injection::Coverage;
@@ -50,6 +51,10 @@ impl Estate {
             && !reference.is_encrypted()
         {
             self.facts.encrypted.insert(reference.clone(), documents.to_vec());
+        }
+
+        if let Some(sealed) = Encrypted::of_sealed_secret(object).filter(|_| deployment.is_some()) {
+            self.facts.encrypted.entry(reference.clone()).or_default().push(sealed.into());
         }
 
         self.check_object(object, reference, &collected, deployment);

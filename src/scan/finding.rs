@@ -9,7 +9,8 @@ closed_words! {
     /// The reason codes of the findings of `covenant scan`.
     pub enum ScanReason {
         /// An object refers to a key that the Secret does not have, and that no object will add to it. If the Secret's keys are not
-        /// all known, a likely typo is a warning, and with --base any other new key is a note.
+        /// all known, a likely typo is a warning, and with --base any other new key is a note. So is a key that the change
+        /// removes from a Secret that a container takes whole, with envFrom.
         KeyNotMade,
         /// A referenced Secret does not exist in the cluster or, with --complete, nothing in the input creates it.
         SecretNotMade,
@@ -103,7 +104,8 @@ closed_words! {
         /// whole file. Under Flux, so it does if a patch sets such a value, even an encrypted patch. Files that select their values
         /// by comments are not checked.
         ValueNotEncrypted,
-        /// With --base: a ciphertext of SOPS is unchanged, but is now under another key, where it cannot be decrypted.
+        /// With --base: a ciphertext of SOPS is unchanged, but is now under another key, where it cannot be decrypted. Or a
+        /// SealedSecret keeps its ciphertext, but has another name or namespace than its scope allows.
         CiphertextMoved,
         /// Flux would replace the placeholders in a Tenant's delivery.keys with its own variables.
         PlaceholderSubstituted,

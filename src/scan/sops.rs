@@ -1,4 +1,4 @@
-//! Reads a document that SOPS has encrypted.
+//! Reads a document that SOPS has encrypted, or a SealedSecret.
 //!
 //! A rule in the document's metadata selects the values to decrypt, and SOPS refuses the file if one of them is no ciphertext.
 //! Each ciphertext is bound to its *path*: the keys that lead to it, without the indices of lists.
@@ -7,13 +7,16 @@ use std::collections::HashSet;
 
 use serde_json::{Map, Value};
 
-use super::pointer::step;
-use super::word;
+use super::pointer::{step, value_at};
+use super::{word, word_at};
+use crate::format::is_dns_subdomain;
 use crate::go::regexp::{Budget, Program};
 use crate::rules::hash_of;
 
 /// The field with the metadata. In an env file, it is the prefix of their keys.
 const METADATA: &str = "sops";
+
+pub(super) const SEALED_VALUES: &str = "/spec/encryptedData";
 
 /// The advice to add to one that changes the keys of an encrypted Secret.
 pub(crate) const USE_SOPS_EDIT: &str =
@@ -56,6 +59,23 @@ impl Encrypted {
             };
         }
         metadata.contains_key("mac").then(|| Self::read(fields.iter(), &Value::Object(metadata), "/data"))
+    }
+
+    /// Reads a SealedSecret. Its ciphertexts are bound to no path, but to its namespace and its name, as far as its scope says.
+    pub(crate) fn of_sealed_secret(object: &Value) -> Option<Self> {
+        let values = value_at(object, SEALED_VALUES)?.as_object()?;
+        let mut ciphertexts = Vec::new();
+        for part in sealed_for(object) {
+            let Some(name) = word(object.get("metadata"), part).filter(|it| is_dns_subdomain(it)) else {
+                continue;
+            };
+            ciphertexts.extend(values.iter().map(|(key, text)| Ciphertext {
+                text_hash: hash_of((part, text)),
+                path_hash: hash_of(name),
+                field: format!("{SEALED_VALUES}{}", step(key)),
+            }));
+        }
+        Some(Self { ciphertexts, ..Self::default() })
     }
 
     /// What a build has added to this document, for a deployer that decrypts `built` in its place.
@@ -170,6 +190,19 @@ impl Walk {
             _ if is_selected == Some(true) => self.found.plain_fields.push(at.field),
             _ => {}
         }
+    }
+}
+
+/// The fields of a SealedSecret's metadata that its scope binds its ciphertexts to.
+pub(super) fn sealed_for(object: &Value) -> &'static [&'static str] {
+    let has_scope = |scope: &str| {
+        let annotation = |at| format!("{at}/metadata/annotations/sealedsecrets.bitnami.com~1{scope}");
+        ["", "/spec/template"].iter().any(|at| word_at(object, &annotation(at)) == Some("true"))
+    };
+    match (has_scope("cluster-wide"), has_scope("namespace-wide")) {
+        (true, _) => &[],
+        (false, true) => &["namespace"],
+        (false, false) => &["namespace", "name"],
     }
 }
 

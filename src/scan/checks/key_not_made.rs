@@ -22,6 +22,32 @@ pub(super) fn check(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
         .collect()
 }
 
+/// Notes the keys that a change removes from a Secret that a container takes whole. Only its program knows if it needs them.
+pub(super) fn removed_variables(Scope { root, change, .. }: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
+    let note = || {
+        let takes_all = |used: &&Use| used.way == Way::Variable && used.key.is_none();
+        let (user, _) = row.users.iter().find(|(_, uses)| uses.iter().any(takes_all))?;
+        let former = change.as_ref()?.former_keys(root, row.secret)?;
+        let removed: BTreeSet<_> = former.iter().map(String::as_str).filter(|key| row.lacks(key)).collect();
+        let first = *removed.first()?;
+
+        let summary = format!(
+            "the change removes {} from {}, which {} takes with envFrom",
+            taken_keys(&removed),
+            row.secret,
+            user.object
+        );
+        let finding = Finding::note(
+            ScanReason::KeyNotMade,
+            &user.object,
+            summary,
+            "make sure that its program does without",
+        );
+        Some(finding.about(row.secret, Some(first)))
+    };
+    Vec::from_iter(note())
+}
+
 fn missing_keys(facts: &Facts, row: &Row<'_>, user: &User, references: &[&Use]) -> Option<Finding> {
     // All ClusterIssuers read one namespace, and many installations choose another than the usual one.
     let keys =

@@ -11,9 +11,8 @@ use crate::format::is_dns_subdomain;
 use crate::go::quote::quote_bounded;
 use crate::rules::plausibility::{decode_base64, is_sops_ciphertext};
 use crate::scan::pointer::{step, value_at};
+use crate::scan::sops::{SEALED_VALUES, sealed_for};
 use crate::scan::{Finding, ObjectRef, ScanReason, redact, word_at};
-
-const ENCRYPTED_DATA: &str = "/spec/encryptedData";
 
 pub(super) fn check(manifest: &Manifest<'_>) -> Vec<Finding> {
     if manifest.reference.kind != "SealedSecret" || manifest.facts.settings.is_cluster {
@@ -25,25 +24,15 @@ pub(super) fn check(manifest: &Manifest<'_>) -> Vec<Finding> {
 
 /// Warns if the SealedSecret's namespace or name differs from its template's, and its scope does not allow that.
 fn sealed_for_other(object: &Value, reference: &ObjectRef) -> Option<Finding> {
-    let has_scope = |scope: &str| {
-        let annotation = |at| format!("{at}/metadata/annotations/sealedsecrets.bitnami.com~1{scope}");
-        ["", "/spec/template"].iter().any(|at| word_at(object, &annotation(at)) == Some("true"))
-    };
-    if has_scope("cluster-wide") {
-        return None;
-    }
-
-    let (mismatch, remedy) = if let Some((own, sealed)) = differing(object, "namespace") {
+    let (field, (own, sealed)) =
+        sealed_for(object).iter().find_map(|it| Some((*it, differing(object, it)?)))?;
+    let (mismatch, remedy) = if field == "namespace" {
         (
             format!("is in namespace {own}, but its template says {sealed}"),
             format!("seal it again for namespace {own}"),
         )
-    } else if let Some((own, sealed)) = differing(object, "name")
-        && !has_scope("namespace-wide")
-    {
-        (format!("has the name {sealed} in its template"), format!("seal it again for the name {own}"))
     } else {
-        return None;
+        (format!("has the name {sealed} in its template"), format!("seal it again for the name {own}"))
     };
 
     let summary = format!(
@@ -73,7 +62,7 @@ pub(super) fn unsealed_values(manifest: &Manifest<'_>) -> Vec<Finding> {
     let Some(secret) = manifest.secret() else { return Vec::new() };
 
     let mut findings = Vec::new();
-    for (key, value) in value_at(object, ENCRYPTED_DATA).and_then(Value::as_object).into_iter().flatten() {
+    for (key, value) in value_at(object, SEALED_VALUES).and_then(Value::as_object).into_iter().flatten() {
         let Some(text) = value.as_str() else { continue };
         if is_replaced_later(text) || may_be_ciphertext(text) {
             continue;
@@ -86,7 +75,7 @@ pub(super) fn unsealed_values(manifest: &Manifest<'_>) -> Vec<Finding> {
         let remedy =
             "seal the value with kubeseal; if a credential was committed as plain text or base64, replace it";
         let finding = Finding::warning(ScanReason::ValueNotSealed, reference, summary, remedy);
-        findings.push(finding.about(&secret, Some(key)).at(&format!("{ENCRYPTED_DATA}{}", step(key))));
+        findings.push(finding.about(&secret, Some(key)).at(&format!("{SEALED_VALUES}{}", step(key))));
     }
     findings
 }

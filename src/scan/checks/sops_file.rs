@@ -1,12 +1,13 @@
 //! Finds files that SOPS cannot decrypt, because they were changed in a plain editor.
 //!
 //! - `ValueNotEncrypted`: a value that the file's rule selects is no ciphertext, or comes from Flux's build.
-//! - `CiphertextMoved`: with `--base`, a ciphertext is unchanged, but has another path.
+//! - `CiphertextMoved`: with `--base`, a ciphertext is unchanged, but has another path, or a SealedSecret another name.
 
 use super::Scope;
 use crate::go::quote::quote_bounded;
 use crate::scan::collect::Facts;
 use crate::scan::makers::Maker;
+use crate::scan::sops::Ciphertext;
 use crate::scan::{Finding, ObjectRef, ScanReason, redact, steps};
 
 pub(super) fn plain_values(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
@@ -31,23 +32,25 @@ pub(super) fn plain_values(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
 pub(super) fn moved_ciphertexts(&Scope { facts, change, .. }: &Scope<'_>) -> Vec<Finding> {
     const REMEDY: &str =
         "unless this undoes such an edit, restore the file, and rename the key with sops edit";
+    const SEAL_AGAIN: &str = "unless this undoes such an edit, seal its values again with kubeseal";
     let Some(change) = change else { return Vec::new() };
+    let has_moved = |it: &&Ciphertext| {
+        change.baseline.ciphertexts.get(&it.text_hash).is_some_and(|paths| !paths.contains(&it.path_hash))
+    };
 
     let mut findings = Vec::new();
     for (object, document) in facts.encrypted_documents() {
-        for ciphertext in &document.ciphertexts {
-            let former_paths = change.baseline.ciphertexts.get(&ciphertext.text_hash);
-            if former_paths.is_some_and(|paths| !paths.contains(&ciphertext.path_hash)) {
-                let flaw = "has the ciphertext that another field had. SOPS decrypts a value only where it was encrypted";
-                findings.push(warning(
-                    facts,
-                    ScanReason::CiphertextMoved,
-                    object,
-                    &ciphertext.field,
-                    flaw,
-                    REMEDY,
-                ));
-            }
+        let mut moved = document.ciphertexts.iter().filter(has_moved);
+        let warn = |it: &Ciphertext, flaw, remedy| {
+            warning(facts, ScanReason::CiphertextMoved, object, &it.field, flaw, remedy)
+        };
+        if object.kind == "SealedSecret" {
+            let flaw =
+                "has a ciphertext that was sealed for another name or namespace, so it cannot be decrypted";
+            findings.extend(moved.next().map(|it| warn(it, flaw, SEAL_AGAIN)));
+        } else {
+            let flaw = "has the ciphertext that another field had. SOPS decrypts a value only where it was encrypted";
+            findings.extend(moved.map(|it| warn(it, flaw, REMEDY)));
         }
     }
     findings

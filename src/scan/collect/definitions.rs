@@ -17,6 +17,8 @@ pub(crate) struct Definitions {
     objects: BTreeSet<Identity>,
     /// For each maker, the [`fingerprints`] of its spec.
     specs: HashMap<Identity, HashSet<u64>>,
+    /// For each ExternalSecret, those of its spec without `data`, and those of each entry there.
+    spec_parts: HashMap<Identity, (HashSet<u64>, Vec<HashSet<u64>>)>,
     /// For each maker, a hash of the fields that determine its Secret.
     pub(crate) digests: HashMap<Identity, u64>,
     pub(crate) redefinitions: Vec<Redefinition>,
@@ -75,8 +77,13 @@ impl Definitions {
             self.single_syncs.extend(single_sync.map(|_| reference.id));
             let setting = single_sync.or(is_immutable(object).then_some("target.immutable"));
             self.frozen.extend(setting.map(|setting| (reference.id, setting)));
+
+            let mut rest = object.get("spec").cloned().unwrap_or_default();
+            rest.as_object_mut().and_then(|rest| rest.remove("data"));
+            let entries = items_at(object, "/spec/data").map(|entry| fingerprints(Some(entry))).collect();
+            self.spec_parts.insert(reference.identity(), (fingerprints(Some(&rest)), entries));
         }
-        self.specs.insert(reference.identity(), fingerprints(object));
+        self.specs.insert(reference.identity(), fingerprints(object.get("spec")));
 
         let mut hasher = DefaultHasher::new();
         ["spec", "data", "stringData", "type"].map(|field| object.get(field)).hash(&mut hasher);
@@ -119,7 +126,19 @@ impl Definitions {
     /// Whether a maker has the same spec in the cluster as in the input. The cluster's copy may have extra fields, because the
     /// API server adds defaults.
     pub(super) fn has_same_spec(&self, stored: &Value, reference: &ObjectRef) -> bool {
-        self.specs.get(&reference.identity()).is_some_and(|spec| spec.is_subset(&fingerprints(stored)))
+        self.specs
+            .get(&reference.identity())
+            .is_some_and(|spec| spec.is_subset(&fingerprints(stored.get("spec"))))
+    }
+
+    /// Whether the input only adds entries to the `data` of an ExternalSecret. That can repair nothing but a template.
+    pub(super) fn only_adds_entries(&self, stored: &Value, reference: &ObjectRef) -> bool {
+        let Some((rest, entries)) = self.spec_parts.get(&reference.identity()) else { return false };
+        let mut old_entries = items_at(stored, "/spec/data").map(|entry| fingerprints(Some(entry)));
+        // A field that the input removes looks like a default of the API server.
+        ["/spec/target/template/data", "/spec/dataFrom"].iter().all(|field| value_at(stored, field).is_none())
+            && rest.is_subset(&fingerprints(stored.get("spec")))
+            && old_entries.all(|old| entries.iter().any(|entry| entry.is_subset(&old)))
     }
 
     /// Whether the scanned manifests also define the cluster object `stored`. For a cluster-scoped object, the manifest's
@@ -142,7 +161,8 @@ pub(crate) fn changes_maker(manifest: &Value, stored: &Value) -> bool {
         let makers = Maker::of_object(object, &ObjectRef::new(object, "", 0));
         makers.into_iter().map(|maker| (maker.secret, maker.keys)).collect::<Vec<_>>()
     };
-    !fingerprints(manifest).is_subset(&fingerprints(stored)) || keys(manifest) != keys(stored)
+    !fingerprints(manifest.get("spec")).is_subset(&fingerprints(stored.get("spec")))
+        || keys(manifest) != keys(stored)
 }
 
 fn is_immutable(external_secret: &Value) -> bool {
@@ -173,11 +193,11 @@ fn null_keys(object: &Value) -> Vec<String> {
     if keys.is_empty() || is_encrypted() { Vec::new() } else { keys }
 }
 
-/// Hashes each scalar and each list length in the object's `spec`, together with its field path. The resulting sets are used
+/// Hashes each scalar and each list length in a `spec`, together with its field path. The resulting sets are used
 /// to test whether one spec is contained in another.
-fn fingerprints(object: &Value) -> HashSet<u64> {
+fn fingerprints(spec: Option<&Value>) -> HashSet<u64> {
     let mut fingerprints = HashSet::new();
-    let mut pending = Vec::from_iter(object.get("spec").map(|spec| (DefaultHasher::new(), spec)));
+    let mut pending = Vec::from_iter(spec.map(|spec| (DefaultHasher::new(), spec)));
     while let Some((mut path, value)) = pending.pop() {
         let below = |step: &str| {
             let mut path = path.clone();

@@ -205,7 +205,7 @@ impl Facts {
             self.definitions.has_same_spec(object, reference)
                 && given.iter().map(|it| &it.keys).eq(stored.iter().map(|it| &it.keys))
         };
-        if has_failed && is_same() {
+        if has_failed && (is_same() || self.definitions.only_adds_entries(object, reference)) {
             self.cluster.failed_makers.insert(first.object.id);
         }
     }

@@ -6,6 +6,7 @@ use super::grammar::{self, Field, HELM_VALUES, HelmValues, Meaning, OTHER_STORES
 use super::keys::{self, Key};
 use super::scope::{Below, Scope, confidence, expand_release_name, valid_namespace};
 use super::{Confidence, Mentions, Reference, ingress};
+use crate::api::postgresql_instance::effective::{DEFAULT_PASSWORD_KEY, DEFAULT_USERNAME_KEY};
 use crate::format::is_dns_subdomain;
 use crate::rules::facts::WorkloadFacts;
 use crate::scan::collect::user::controller;
@@ -183,6 +184,11 @@ impl<'a> Walk<'a> {
             };
             if field.is_any(&["spec>valuesfrom"]) && !map.contains_key("valuesKey") {
                 keys.push(("values.yaml", "/name".to_owned()));
+            }
+            if field.name == "admincredentialref" && self.reference.kind == "PostgreSQLInstance" {
+                let defaults = [("usernameKey", DEFAULT_USERNAME_KEY), ("passwordKey", DEFAULT_PASSWORD_KEY)];
+                let defaults = defaults.into_iter().filter(|(field, _)| !map.contains_key(*field));
+                keys.extend(defaults.map(|(_, key)| (key, "/name".to_owned())));
             }
 
             // A Secret in a ServiceAccount's top-level `secrets` list need not exist, so that reference may have no effect.

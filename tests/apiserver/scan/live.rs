@@ -117,6 +117,18 @@ fn failing_makers_are_named_with_their_reasons(cluster: &Cluster) {
         assert!(messages.contains(part), "{part:?} is not in {messages}");
     }
 
+    let with_entries = |entries: &[(&str, &str)]| {
+        let entries = entries.iter().map(|(key, path)| json!({"secretKey": key, "remoteRef": {"key": path}}));
+        let spec = json!({"spec": {"data": entries.collect::<Vec<_>>()}});
+        object("external-secrets.io/v1", "ExternalSecret", "mail", spec)
+    };
+    let stored = failing(with_entries(&[("token", "gone")]), "Ready", "SecretSyncedError");
+    start(cluster, "entries", &[stored, secret("mail", json!({"token": "CANARY"}))]);
+    for (path, expected) in [("gone", &["warning MakerFailing mail"][..]), ("repaired", &[])] {
+        let input = [with_entries(&[("login", "new"), ("token", path)]), pod("web", "mail")];
+        assert_eq!(scan_with_cluster(cluster, "entries", &input), expected, "{path}");
+    }
+
     let conditions =
         ["SecretExists", "Ready"].map(|type_| condition(type_, "False", "SecretNotFound", "missing"));
     contract(cluster, "makers", "sealed", json!({"observedGeneration": 1, "conditions": conditions}));

@@ -6,7 +6,7 @@ use std::time::Instant;
 use axum::Router;
 use axum::routing::post;
 use harness::wait_until;
-use hyper::StatusCode;
+use hyper::{HeaderMap, StatusCode};
 use serde_json::{Value, json};
 
 use super::load::good;
@@ -33,7 +33,8 @@ const SPAN: &str = "b7ad6b7169203331";
 fn collector(rig: &Rig) -> (String, Arc<Mutex<Vec<Value>>>) {
     let received = Arc::<Mutex<Vec<Value>>>::default();
     let bodies = received.clone();
-    let route = post(async move |body: String| {
+    let route = post(async move |headers: HeaderMap, body: String| {
+        assert!(!headers.contains_key("x-api-key"), "the collector got the headers of another backend");
         let mut bodies = bodies.lock().unwrap();
         bodies.push(serde_json::from_str(&body).unwrap_or_default());
         if bodies.len() == 1 { StatusCode::SERVICE_UNAVAILABLE } else { StatusCode::OK }
@@ -53,6 +54,7 @@ fn review_with(rig: &Rig, url: &str, flags: &[&str]) -> Webhook {
         &elsewhere,
         "OTEL_EXPORTER_OTLP_PROTOCOL=grpc",
         "OTEL_EXPORTER_OTLP_COMPRESSION=gzip",
+        "OTEL_EXPORTER_OTLP_HEADERS=x-api-key=elsewhere",
         "OTEL_TRACES_SAMPLER=always_on",
         "OTEL_SERVICE_NAME=other",
     ];

@@ -110,6 +110,28 @@ fn directory_settings_turn_kustomize_off() {
 }
 
 #[test]
+fn a_kustomization_that_is_applied_as_a_manifest_fails() {
+    let kustomization = "== web/kustomization.yaml\napiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\n\
+                         resources: [pod.yaml]";
+    let application = argo("Application", "web", "source: {path: web, directory: {recurse: true}}");
+    let outline = deployed(&application, &["web"], kustomization).pop().unwrap();
+    assert_eq!(outline, "web (Application web) broken: Invalid at web/kustomization.yaml:1");
+}
+
+#[test]
+fn the_globs_of_a_generator_have_no_braces_and_two_stars_need_a_folder() {
+    let files = "== apps/config.json\n{}\n== apps/web/config.json\n{}";
+    for (items, expected) in [
+        ("directories: [{path: 'apps/{web,mail}'}]", &[][..]),
+        ("files: [{path: 'apps/{web,mail}/config.json'}]", &[]),
+        ("files: [{path: 'apps/**/config.json'}]", &["apps/web: shop/p"]),
+    ] {
+        let set = set("", &format!("{{git: {{{items}}}}}"), "{{path}}", "shop");
+        assert_eq!(deployed(&set, &["apps", "apps/web"], files), expected, "{items}");
+    }
+}
+
+#[test]
 fn override_files_and_optional_components_are_followed() {
     let source = "source: {path: web, kustomize: {components: [../gone], ignoreMissingComponents: true}}";
     let files = "== web/kustomization.yaml\nresources: [pod.yaml]\n\

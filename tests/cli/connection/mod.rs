@@ -152,6 +152,13 @@ fn a_busy_server_is_not_blamed_on_the_context() {
 }
 
 #[test]
+fn a_name_to_act_as_may_be_outside_ascii() {
+    let server = Server::start(healthy);
+    assert_scanned(&scan(&server, &["--as", "jürgen", "--as-group", "büro"]));
+    assert_eq!(server.count("impersonate-user: jürgen\r\nimpersonate-group: büro\r\n"), server.count("GET"));
+}
+
+#[test]
 fn retries_are_limited() {
     // A short Retry-After gives 10 retries, a missing or huge one none. An expired list (410) restarts 3 times.
     for (code, retry_after, attempts) in

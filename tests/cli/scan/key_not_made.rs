@@ -2,8 +2,10 @@
 
 use serde_json::{Value, json};
 
-use super::objects::{external, external_mail, found, scan, secret, taking, tenant, web, workload};
-use super::{expected, scan_file};
+use super::objects::{
+    external, external_mail, found, placed, scan, secret, taking, taking_whole, tenant, text, web, workload,
+};
+use super::{BASE, expected, scan_file};
 use crate::manifests::{self, deployment};
 use crate::repository::Repository;
 
@@ -137,4 +139,31 @@ fn a_running_workload_is_not_said_to_fail_only_later() {
 
     scan(&[], &[external_mail(), running])
         .assert_prints("Some of its Pods still run, but new ones cannot start");
+}
+
+#[test]
+fn an_instance_takes_the_keys_of_its_defaults() {
+    let admin = placed(secret("admin", json!({"user": "CANARY", "password": "CANARY"})), "covenant-system");
+    for (reference, expected) in [
+        (json!({"name": "admin"}), "error KeyNotMade"),
+        (json!({"name": "admin", "usernameKey": "user"}), ""),
+    ] {
+        let instance = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLInstance",
+            "metadata": {"name": "main"}, "spec": {"adminCredentialRef": reference}});
+        assert_eq!(found(&[], &[admin.clone(), instance]), expected);
+    }
+}
+
+#[test]
+fn a_key_that_a_change_takes_from_env_from_is_named_in_a_note() {
+    let repository = Repository::new("removed-variable");
+    let write = |literals: &str| {
+        let generator = format!("secretGenerator: [{{name: mail, literals: [{literals}]}}]\n");
+        repository.kustomization("web", &generator, &[("web.yaml", &text(&[taking_whole("mail")]))])
+    };
+    write("LOGIN=CANARY, TOKEN=CANARY").commit();
+
+    assert_eq!(write("LOGIN=CANARY, PIN=CANARY, TOKEN=CANARY").scan(&BASE).findings, "");
+    let run = write("LOGIN=CANARY").run(&["scan", ".", "--base", "HEAD", "--strict"]);
+    run.assert_code(0).assert_prints("the change removes the key \"TOKEN\"");
 }

@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
 use super::objects::{found, scan, taking, taking_whole, text, web};
-use super::scan_file;
+use super::{BASE, scan_file};
 use crate::manifests::deployment;
 use crate::repository::Repository;
 
@@ -98,5 +98,31 @@ fn ignoring_implausible_values_does_not_hide_a_committed_password() {
         repository
             .file(".covenant.yaml", &format!("scan: {{ignore: [{{finding: {ignored}, secret: db}}]}}\n"));
         assert_eq!(repository.scan(&["--strict"]).code, code, "{ignored}");
+    }
+}
+
+#[test]
+fn a_ciphertext_stays_valid_only_for_the_moves_that_its_scope_allows() {
+    const MOVED: &str = "warning CiphertextMoved";
+    let repository = Repository::new("sealed-moved");
+    let write = |[name, namespace]: [&str; 2]| {
+        let object = |(scope, length): (&str, usize)| {
+            let mut object = sealed(&json!(ciphertext(length)));
+            object["spec"]["encryptedData"]["a"] = json!(ciphertext(length + 1));
+            object["metadata"] = json!({"name": format!("{name}-{scope}"), "namespace": namespace,
+                "annotations": {format!("sealedsecrets.bitnami.com/{scope}"): "true"}});
+            object
+        };
+        repository.file(
+            "all.yaml",
+            &text(&[("strict", 520), ("namespace-wide", 530), ("cluster-wide", 540)].map(object)),
+        )
+    };
+    write(["db", "shop"]).commit();
+
+    for (place, count) in
+        [(["db", "shop"], 0), (["mail", "shop"], 1), (["db", "bank"], 2), (["db", "${TEAM}"], 0)]
+    {
+        assert_eq!(write(place).scan(&BASE).findings.matches(MOVED).count(), count, "{place:?}");
     }
 }

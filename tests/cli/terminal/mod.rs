@@ -76,5 +76,6 @@ fn redirected_output_has_colours_only_if_they_are_forced() {
     };
     assert!(!has_colours(&[]));
     assert!(has_colours(&[("CLICOLOR_FORCE", "1")]));
+    assert!(!has_colours(&[("CLICOLOR_FORCE", "0")]));
     assert!(!has_colours(&[("CLICOLOR_FORCE", "1"), ("NO_COLOR", "1")]));
 }

@@ -110,7 +110,14 @@ impl Prepared<'_> {
         }
         if self.release.values.iter().all(|source| !matches!(source, Values::SetFile { .. })) {
             for file in &self.overrides.files {
-                let _ = write!(command, " -f {}", argument(Path::new(&loader.paths.location.display(file))));
+                // Helm reads the flag's value as a line of CSV.
+                let path = loader.paths.location.display(file);
+                let field = if path.contains([',', '"']) {
+                    format!("\"{}\"", path.replace('"', "\"\""))
+                } else {
+                    path
+                };
+                let _ = write!(command, " -f {}", argument(Path::new(&field)));
             }
         }
         if self.release.values.iter().any(|source| !matches!(source, Values::File { .. })) {

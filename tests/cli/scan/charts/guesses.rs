@@ -169,23 +169,21 @@ fn an_expression_of_an_application_set_breaks_no_render() {
     }
 }
 
-/// The archive is version 1.0.0 and the base declares 0.9.0, so the scan cannot know if the finding is new.
+/// The archive is version 1.0.0 and the base declares 0.9.0, so the scan cannot render the dependency there.
 #[test]
-fn a_download_serves_only_the_revision_that_declares_its_version() {
+fn a_dependency_that_the_change_raises_is_no_excuse_for_a_missing_key() {
     let repository = Repository::for_helm("download-version");
     repository
         .deploy("{}")
         .file(".gitignore", "*.tgz\n")
         .chart("web", &REMOTE_DEPENDENCY.replace("1.0.0", "0.9.0"))
+        .file("web/templates/pod.yaml", &pod("web-cache", "pin"))
         .commit()
         .chart("web", REMOTE_DEPENDENCY)
         .chart("../outside/cache", "")
-        .file("../outside/cache/templates/pod.yaml", &pod("mail", "pin"))
+        .file("../outside/cache/templates/secret.yaml", &secret("web-cache", "token: s3cr3t-one"))
         .package("../outside/cache", "web/charts");
-    let report = repository.scan_with_helm(BASE);
-    let finding = &report.assert(0, &[]).json["findings"][0];
-    assert_eq!(finding["reason"], "KeyNotMade", "{}", report.json);
-    assert!(finding.to_string().contains("may not be new"), "{}", report.json);
+    repository.scan_with_helm(BASE).assert(1, &["error KeyNotMade web/templates/pod.yaml:12"]);
 }
 
 #[test]

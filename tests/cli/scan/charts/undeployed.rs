@@ -143,3 +143,10 @@ fn a_chart_that_only_lacks_its_users_values_passes_with_helm() {
     let deployed = repository.deploy("{}").scan_with_helm(&[]);
     assert!(!deployed.assert(2, &[NOTHING_CHECKED]).json.to_string().contains("pass --helm"));
 }
+
+#[test]
+fn the_command_that_repeats_a_render_quotes_a_comma_for_helm() {
+    let repository = Repository::with_chart("comma");
+    repository.file("web/values-eu,us.yaml", "auth: 1\n");
+    repository.scan_with_helm(&[]).assert_note(r#"-f '"./web/values-eu,us.yaml"'"#);
+}

@@ -224,3 +224,22 @@ fn a_pattern_of_grok_does_not_make_a_template_of_a_deployed_file() {
 
     assert_eq!(repository.file("cluster/app.yaml", &flux("app", "app", "")).scan(&[]).code, 2);
 }
+
+#[test]
+fn a_manifest_that_cannot_be_decoded_gives_2_but_the_file_of_another_tool_does_not() {
+    let repository = Repository::new("undecodable");
+    repository.file("app/web.yaml", &deployment("web", "mail", "token")).file("app/mail.yaml", MAIL_SECRET);
+    std::fs::write(repository.path("Chart.yaml"), b"apiVersion: v2\ndescription: Gr\xf6\xdfe\n").unwrap();
+    assert_eq!(repository.commit().scan(&[]), expected(0, "note FileSkipped"));
+
+    let site = b"apiVersion: v1\nkind: ConfigMap\nmetadata: {name: site}\ndata:\n  a: |\n    Gr\xf6\xdfe\n";
+    std::fs::write(repository.path("app/site.yaml"), site).unwrap();
+    let application = "apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: app}\nspec: {source: {path: app}}\n";
+    for deployer in ["", application, &flux("app", "app", "")] {
+        let outcome = repository.file("cluster/app.yaml", deployer).scan(&BASE);
+        assert!(
+            outcome.code == 2 && outcome.findings.contains("InputUnreadable app/site.yaml:6"),
+            "{outcome:?}"
+        );
+    }
+}
