@@ -1,4 +1,4 @@
-# Publishes the image, the chart, the manifests and the command-line tool for a tag vX.Y.Z. CONTRIBUTING.md says what to set up first.
+# Publishes the image, the chart, the manifests and the command-line tool for a tag vX.Y.Z. RELEASING.md says what to set up first.
 name: release
 on:
   push:
@@ -18,7 +18,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: {persist-credentials: false}
       - name: Check the tag and the settings
         env:
@@ -29,7 +29,7 @@ jobs:
           [ -n "$REGISTRY" ] || { echo "::error::set the repository variable REGISTRY"; exit 1; }
           [[ $REGISTRY == ghcr.io/* || $HAS_PASSWORD == true ]] ||
             { echo "::error::set the secret REGISTRY_PASSWORD, since REGISTRY is not on ghcr.io"; exit 1; }
-      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
+      - uses: actions/setup-go@d8cbb8045d7f43706b9177cceb36c1f91a6644d5 # v7.1.0
         with: {go-version: "1.27", cache: false}
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       # Installing packages and the tests on a node need root.
@@ -44,10 +44,10 @@ jobs:
       matrix:
         part: [slow, node]
     steps:
-      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         # The test of a rollback builds the last release from the history.
         with: {persist-credentials: false, fetch-depth: 0}
-      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
+      - uses: actions/setup-go@d8cbb8045d7f43706b9177cceb36c1f91a6644d5 # v7.1.0
         with: {go-version: "1.27", cache: false}
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: sudo --preserve-env env "PATH=$PATH:$CONDA/bin" .ci/run nightly ${{ matrix.part }}
@@ -62,7 +62,7 @@ jobs:
     env:
       ARCH: ${{ matrix.arch }}
     steps:
-      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: {persist-credentials: false}
       - name: Build the image and the tool
         run: |
@@ -71,19 +71,19 @@ jobs:
           docker run --rm "covenant:$ARCH" --version
           docker build --target tool --output dist .
           docker save --output "dist/image-$ARCH.tar" "covenant:$ARCH"
-      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
+      - uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
         with: {name: "linux-${{ matrix.arch }}", path: dist}
 
   macos:
     runs-on: macos-15
     steps:
-      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: {persist-credentials: false}
       - name: Build the tool
         run: |
           rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
           .ci/tool dist dist
-      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
+      - uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
         with: {name: darwin-arm64, path: dist}
 
   publish:
@@ -99,9 +99,9 @@ jobs:
       image-digest: ${{ steps.publish.outputs.image-digest }}
       checksums: ${{ steps.publish.outputs.checksums }}
     steps:
-      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: {persist-credentials: false}
-      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
+      - uses: actions/download-artifact@9000827ccba6bdab643e8b6fd33ac0654aef8333 # v8.0.2
         with: {path: dist, merge-multiple: true}
       - name: Log in to the registry
         env:

@@ -13,7 +13,7 @@ jobs:
   check:
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # GitHub checks out a merge commit. Its first parent, HEAD^1, is the target branch.
           fetch-depth: 2

@@ -87,8 +87,9 @@ fn every_link_leads_somewhere() {
 fn every_page_that_a_program_or_manifest_names_exists() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let page = Regex::new(r"(docs/[\w/-]+\.md)(?:#([\w-]+))?").unwrap();
-    let mut paths =
-        Vec::from(["src", "manifests", ".ci/publish", "CONTRIBUTING.md"].map(|name| root.join(name)));
+    let mut paths = Vec::from(
+        ["src", "manifests", ".ci/publish", "CONTRIBUTING.md", "RELEASING.md"].map(|name| root.join(name)),
+    );
     let mut count = 0;
 
     while let Some(path) = paths.pop() {
