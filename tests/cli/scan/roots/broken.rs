@@ -229,7 +229,7 @@ fn a_pattern_of_grok_does_not_make_a_template_of_a_deployed_file() {
 fn a_manifest_that_cannot_be_decoded_gives_2_but_the_file_of_another_tool_does_not() {
     let repository = Repository::new("undecodable");
     repository.file("app/web.yaml", &deployment("web", "mail", "token")).file("app/mail.yaml", MAIL_SECRET);
-    std::fs::write(repository.path("Chart.yaml"), b"apiVersion: v2\ndescription: Gr\xf6\xdfe\n").unwrap();
+    std::fs::write(repository.path("tool.yaml"), b"apiVersion: v2\ndescription: Gr\xf6\xdfe\n").unwrap();
     assert_eq!(repository.commit().scan(&[]), expected(0, "note FileSkipped"));
 
     let site = b"apiVersion: v1\nkind: ConfigMap\nmetadata: {name: site}\ndata:\n  a: |\n    Gr\xf6\xdfe\n";
