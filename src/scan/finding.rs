@@ -135,7 +135,8 @@ closed_words! {
         /// A Secret is created by a hook that is deleted on success, but a workload needs it afterwards.
         MakerDeleted,
         /// With --base: the change adds a key and its reference, but the key does not reach the existing Secret before it is
-        /// needed. Its ExternalSecret writes only once, or its maker is applied later than a hook, or only at an install.
+        /// needed. The Secret is immutable, its ExternalSecret or its deployer writes it only once, or its maker is applied later
+        /// than a hook, or only at an install.
         KeyTooLate,
         /// The --base revision has commits that HEAD lacks, so the scan takes what they added as removed.
         BaseNotAncestor,

@@ -5,11 +5,15 @@ use std::rc::Rc;
 
 use serde_json::Value;
 
+use super::pointer::value_at;
 use super::redraw::Redrawn;
 use super::sops::Encrypted;
-use super::{ObjectRef, redact, steps, word_at};
+use super::{ObjectRef, redact, steps, word, word_at};
 use crate::api::postgresql_tenant::delivery::placeholders;
 use crate::go::quote::quote_bounded;
+
+pub(crate) const FLUX_FORCE: &str = "kustomize.toolkit.fluxcd.io/force";
+pub(super) const ARGO_SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
 
 /// How the Flux Kustomization that deploys an object treats it. All is false if no Kustomization is known to deploy it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -120,6 +124,26 @@ impl EmptiedValue<'_> {
 pub(crate) fn is_decryption_disabled(object: &Value) -> bool {
     let setting = word_at(object, "/metadata/annotations/kustomize.toolkit.fluxcd.io~1decrypt");
     setting.is_some_and(|it| it.eq_ignore_ascii_case("disabled"))
+}
+
+/// Whether a label or an annotation gives Flux's setting `name` this value.
+pub(super) fn has_flux_setting(object: &Value, name: &str, value: &str) -> bool {
+    let name = format!("kustomize.toolkit.fluxcd.io/{name}");
+    let maps = ["/metadata/annotations", "/metadata/labels"].map(|map| value_at(object, map));
+    maps.into_iter().filter_map(|map| word(map, &name)).any(|it| it.eq_ignore_ascii_case(value))
+}
+
+pub(super) fn is_forced_by_argo(object: &Value) -> bool {
+    let options = word(value_at(object, "/metadata/annotations"), ARGO_SYNC_OPTIONS).unwrap_or_default();
+    options.split(',').any(|option| option.trim() == "Force=true")
+}
+
+/// Whether the object tells its deployer to delete it and create it again, where an update would be refused.
+pub(super) fn is_recreated(object: &Value) -> bool {
+    let is_hook = |name| word(value_at(object, "/metadata/annotations"), name).is_some();
+    ["helm.sh/hook", "argocd.argoproj.io/hook"].into_iter().any(is_hook)
+        || has_flux_setting(object, "force", "enabled")
+        || is_forced_by_argo(object)
 }
 
 /// Whether Flux would substitute one of Covenant's placeholders in `template`. It does not if the `$` is doubled.

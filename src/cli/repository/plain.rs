@@ -61,6 +61,14 @@ pub(crate) fn read(loader: &mut Loader<'_>, file: &str) -> Plain {
     }
 }
 
+/// Whether a file has only Secrets, and a name such as `secret.example.yaml`.
+pub(crate) fn is_sample(file: &str, objects: &[Resource]) -> bool {
+    let last_word = file_name(file).rsplit(['.', '-', '_']).nth(1).unwrap_or_default().to_lowercase();
+    ["example", "sample", "template", "tmpl", "dist"].contains(&last_word.as_str())
+        && !objects.is_empty()
+        && objects.iter().all(|object| object.kind() == "Secret")
+}
+
 /// Whether `text`, which need not be valid, has two of the fields of an object at its top level.
 fn is_meant_as_manifest(text: &str) -> bool {
     let is_content = |line: &&str| !matches!(line.trim(), "" | "---") && !line.trim().starts_with('#');

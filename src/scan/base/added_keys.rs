@@ -16,8 +16,6 @@ pub(crate) struct AddedKeys<'a> {
     pub(crate) is_new_secret: bool,
     /// Whether the release or Application is the same as in the base revision. A renamed one is installed anew.
     pub(crate) is_upgrade: bool,
-    /// The setting with which an ExternalSecret leaves its existing Secret as it is.
-    pub(crate) frozen_by: Option<&'static str>,
 }
 
 /// The makers of one Secret each, with the hooks that hold the place of a Secret for a while.
@@ -55,8 +53,7 @@ pub(super) fn of_root<'a>(
             old.is_none_or(|old| !old.contains(*key) && !old.iter().any(|earlier| may_be(earlier, key)))
         };
         let keys: BTreeSet<_> = maker.known_keys().iter().map(String::as_str).filter(is_new).collect();
-        let frozen_by = old.and(root.facts().definitions.frozen.get(&maker.object.id)).copied();
-        let added = AddedKeys { keys, is_new_secret: old.is_none(), is_upgrade, frozen_by };
+        let added = AddedKeys { keys, is_new_secret: old.is_none(), is_upgrade };
         (!added.keys.is_empty()).then_some((maker.object.id, added))
     })
 }

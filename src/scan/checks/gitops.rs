@@ -6,12 +6,11 @@ use serde_json::Value;
 use super::Manifest;
 use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
-use crate::scan::handling::{Deployment, Handling, is_decryption_disabled};
-use crate::scan::{Finding, ScanReason, SecretName, word};
-
-const FLUX_FORCE: &str = "kustomize.toolkit.fluxcd.io/force";
-const FLUX_APPLY_POLICY: &str = "kustomize.toolkit.fluxcd.io/ssa";
-const ARGO_SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
+use crate::scan::handling::{
+    ARGO_SYNC_OPTIONS, Deployment, FLUX_FORCE, Handling, has_flux_setting, is_decryption_disabled,
+    is_forced_by_argo,
+};
+use crate::scan::{Finding, ScanReason, SecretName};
 
 pub(super) fn forced(manifest: &Manifest<'_>) -> Vec<Finding> {
     let &Manifest { object, reference, deployment: Some(Deployment { by, handling, .. }), .. } = manifest
@@ -71,21 +70,13 @@ pub(super) fn not_decrypted(&Manifest { object, reference, deployment, .. }: &Ma
 
 /// Says how to stop the forced apply of `object`. `None` if it is not applied with force.
 fn remedy_for_force(object: &Value, handling: Handling, by: &str) -> Option<String> {
-    let annotations = object.pointer("/metadata/annotations");
-    let sync_options = word(annotations, ARGO_SYNC_OPTIONS).unwrap_or_default();
-    if sync_options.split(',').any(|option| option.trim() == "Force=true") {
-        return Some(format!("remove Force=true from the annotation {ARGO_SYNC_OPTIONS}"));
-    }
-
-    let has = |name: &str, value: &str| {
-        let maps = [annotations, object.pointer("/metadata/labels")];
-        maps.into_iter().filter_map(|map| word(map, name)).any(|it| it.eq_ignore_ascii_case(value))
-    };
-    if has(FLUX_APPLY_POLICY, "IfNotPresent") || has(FLUX_APPLY_POLICY, "Ignore") {
+    if is_forced_by_argo(object) {
+        Some(format!("remove Force=true from the annotation {ARGO_SYNC_OPTIONS}"))
+    } else if ["IfNotPresent", "Ignore"].iter().any(|policy| has_flux_setting(object, "ssa", policy)) {
         None
     } else if handling.is_forced {
         Some(format!("remove force from {by}, and set {FLUX_FORCE}: enabled on the objects that need it"))
-    } else if has(FLUX_FORCE, "enabled") {
+    } else if has_flux_setting(object, "force", "enabled") {
         Some(format!("remove {FLUX_FORCE} from it"))
     } else {
         None

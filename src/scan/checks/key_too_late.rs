@@ -13,7 +13,7 @@ use crate::scan::{Finding, ObjectRef, Row, ScanReason, redact};
 /// Why a maker does not write a key before its user runs.
 #[derive(Clone, Copy)]
 enum Delay {
-    /// The ExternalSecret has this setting, and so ignores changes.
+    /// The maker has this setting, and so ignores changes.
     Frozen(&'static str),
     /// Helm applies the maker only when it installs the release.
     InstallOnly,
@@ -48,7 +48,7 @@ fn late_key(
     let mut delays = Vec::new();
     for maker in makers.filter(|maker| maker.keys.as_ref().is_none_or(|keys| keys.contains(key))) {
         let added = change.added_keys.get(&maker.object.id).filter(|added| added.keys.contains(key))?;
-        let delay = match added.frozen_by {
+        let delay = match maker.frozen_keys.get(key).filter(|_| !added.is_new_secret) {
             Some(setting) => Delay::Frozen(setting),
             None if added.is_upgrade => delay_by_order(order, user, maker, added.is_new_secret)?,
             None => return None,
@@ -59,6 +59,10 @@ fn late_key(
     let (maker, delay) = *delays.first()?;
     let what = if maker.kind == "Secret" { "the Secret".to_owned() } else { maker.to_string() };
     let (cause, remedy) = match delay {
+        Delay::Frozen(setting) if maker.kind == "Secret" => (
+            format!("{what} has {setting}, so the key is not added to the existing one"),
+            "put the key into a second Secret",
+        ),
         Delay::Frozen(setting) => (
             format!("{what} has {setting}, and so does not update an existing Secret"),
             "put the key into a second ExternalSecret with a Secret of its own",

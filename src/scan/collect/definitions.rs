@@ -31,8 +31,6 @@ pub(crate) struct Definitions {
     pub(crate) password_generators: HashMap<usize, Regeneration>,
     /// The ExternalSecrets that write their Secret only once, by `ObjectRef::id`.
     pub(crate) single_syncs: HashSet<usize>,
-    /// Those, and the ExternalSecrets of immutable Secrets, each with the setting that keeps a new key out.
-    pub(crate) frozen: HashMap<usize, &'static str>,
 }
 
 /// When an ExternalSecret takes a new password from its generator.
@@ -75,8 +73,6 @@ impl Definitions {
         if reference.is_external_secret() {
             let single_sync = ExternalSecretFacts::of_object(object).single_sync_setting();
             self.single_syncs.extend(single_sync.map(|_| reference.id));
-            let setting = single_sync.or(is_immutable(object).then_some("target.immutable"));
-            self.frozen.extend(setting.map(|setting| (reference.id, setting)));
 
             let mut rest = object.get("spec").cloned().unwrap_or_default();
             rest.as_object_mut().and_then(|rest| rest.remove("data"));

@@ -9,9 +9,10 @@ use serde_json::Value;
 
 pub(crate) use self::likeness::is_same_value;
 use super::collect::order::{Phase, Schedule};
+use super::handling::is_recreated;
 use super::makers::matches;
 use super::unknown::{is_unknown, may_be};
-use super::{ObjectRef, word};
+use super::{ObjectRef, keys_at, word};
 
 /// The tool that renders a release again after its install.
 #[derive(Clone, Debug)]
@@ -54,6 +55,12 @@ impl Updater {
             return Self::ArgoCd(Vec::new());
         }
         Self::ArgoCd(ignore_differences.iter().filter_map(IgnoredFields::of_entry).collect())
+    }
+
+    /// The keys of a Secret that an update leaves as they are. A hook is created again instead.
+    pub(crate) fn ignored_keys<'a>(&self, secret: &'a Value) -> Vec<&'a str> {
+        let keys = keys_at(secret, "/data").chain(keys_at(secret, "/stringData")).map(String::as_str);
+        keys.filter(|key| !is_recreated(secret) && !self.overwrites(secret, key)).collect()
     }
 
     /// Whether an update writes the rendered value of `key` over the one that the cluster's Secret has.

@@ -1,7 +1,7 @@
 //! Tests the warnings about objects that Flux or Argo CD would spoil when applying them.
 
 use super::Outcome;
-use crate::manifests::{deployment, flux};
+use crate::manifests::{MAIL_SECRET, deployment, flux};
 use crate::repository::Repository;
 
 const ENCRYPTED: &str = "apiVersion: v1\nkind: Secret\nmetadata: {name: mail}\n\
@@ -74,4 +74,33 @@ fn forced_apply_of_a_tenant_or_a_contract_is_a_warning() {
     ] {
         assert_eq!(warnings(&repository, settings, &object), expected, "{settings} {object}");
     }
+}
+
+/// What the scan says about the Secret `mail`.
+fn result(repository: &Repository, paths: &[&str]) -> serde_json::Value {
+    repository.run(&[&["scan", "-o", "json"], paths].concat()).json()["secrets"][0]["result"].take()
+}
+
+#[test]
+fn a_manifest_that_flux_never_applies_proves_no_key() {
+    let repository = Repository::new("never-applied");
+    repository
+        .file("shop/web.yaml", &deployment("web", "mail", "token"))
+        .file("cluster/sync.yaml", &flux("shop", "shop", ""));
+    for setting in ["ssa: Ignore", "reconcile: disabled"] {
+        let metadata = format!("metadata: {{annotations: {{kustomize.toolkit.fluxcd.io/{setting}}}, ");
+        repository.file("shop/mail.yaml", &MAIL_SECRET.replace("metadata: {", &metadata));
+        assert_eq!(result(&repository, &["."]), "KeysUnknown", "{setting}");
+    }
+}
+
+#[test]
+fn a_sample_is_a_maker_only_if_it_is_named_or_deployed() {
+    let repository = Repository::new("sample");
+    repository
+        .file("shop/web.yaml", &deployment("web", "mail", "token"))
+        .file("shop/secret.example.yaml", MAIL_SECRET);
+    assert_eq!(result(&repository, &["."]), "NoMaker");
+    assert_eq!(result(&repository, &["shop/web.yaml", "shop/secret.example.yaml"]), "Ok");
+    assert_eq!(result(repository.file("cluster/sync.yaml", &flux("shop", "shop", "")), &["."]), "Ok");
 }

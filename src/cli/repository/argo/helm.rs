@@ -50,7 +50,7 @@ pub(crate) fn release(
     }
 }
 
-fn updater(application: &Node) -> Updater {
+pub(super) fn updater(application: &Node) -> Updater {
     let options = application.items_at(&["spec", "syncPolicy", "syncOptions"]);
     let options: Vec<_> = options.iter().filter_map(Node::text).collect();
     let ignored: Vec<_> =

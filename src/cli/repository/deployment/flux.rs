@@ -20,7 +20,7 @@ use crate::cli::repository::problem::{Problem, ProblemKind, reclassify};
 use crate::cli::repository::resource::Resource;
 use crate::cli::repository::segments::{below, join, joined_lexically};
 use crate::rules::plausibility::is_sops_ciphertext;
-use crate::scan::handling::is_decryption_disabled;
+use crate::scan::handling::{FLUX_FORCE, is_decryption_disabled};
 
 const NOT_A_KUSTOMIZATION: Message =
     Message::new("Flux takes a file of this name for a kustomization, and fails", "rename the file");
@@ -60,6 +60,9 @@ pub(super) fn build(
     for object in &mut build.resources {
         object.handling = source.handling;
         decrypt(object);
+        if object.kind() == "Secret" {
+            mark_updates(object);
+        }
     }
 
     let written: Vec<_> = build.resources.iter().map(|object| object.node.clone()).collect();
@@ -209,4 +212,16 @@ fn decrypt(object: &mut Resource) {
     let built = object.node.to_value();
     object.handling.lacks_decryption |= is_decryption_disabled(&built);
     object.encrypted.extend(own.additions(&built).map(Rc::new));
+}
+
+/// Makes the manifest of a Secret show how Flux updates it.
+fn mark_updates(secret: &mut Resource) {
+    if secret.is_skipped_by_flux() {
+        // Someone else decides its keys, as for any empty Secret.
+        secret.node = secret.node.without("data").without("stringData");
+    } else if secret.handling.is_forced {
+        secret.node = secret
+            .node
+            .with_field(&["metadata", "annotations", FLUX_FORCE], secret.node.with_text("enabled"));
+    }
 }
