@@ -58,7 +58,7 @@ fn of_metadata<'a>(object: &'a Resource, common_metadata: &Node) -> Vec<(&'a Nod
     let name = object.name();
     // `SecretRefused` reports the other names of a Secret.
     let is_free = FREE_NAMES.contains(&object.kind()) || object.api_version().starts_with("rbac.");
-    let is_checked = !is_free && (object.kind() != "Secret" || name.contains("${"));
+    let is_checked = !is_free && (object.kind() != "Secret" || !is_secret_key(name));
     if is_checked && !name.is_empty() && !is_dns_subdomain(name) {
         flaws.push((metadata.nearest(["name"]), NAME));
     }

@@ -58,7 +58,7 @@ impl Variables {
     ) -> Option<Self> {
         let mut variables =
             Self { values: BTreeMap::new(), sources: Rc::default(), failures: BTreeSet::new() };
-        let mut sources = Sources { owner: visible(&describe(owner)).to_string(), ..Sources::default() };
+        let mut sources = Sources { owner: visible(&describe(owner)), ..Sources::default() };
         for reference in post_build.items_at(&["substituteFrom"]) {
             let source = sibling(reference, owner, siblings);
             if source.is_none_or(|source| written.may_add_keys(source)) {
