@@ -86,9 +86,8 @@ impl Comparison {
 
     fn assert_agreement(&self) {
         let Self { wrong, working, fine } = self;
-        println!("{} disagree; of the {working} that work, {fine} are fine", wrong.len());
-        assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-        assert!(fine * 100 >= working * 95, "too few are evaluated");
+        assert!(wrong.is_empty(), "{} disagree:\n{}", wrong.len(), wrong.join("\n"));
+        assert!(fine * 100 >= working * 95, "only {fine} of the {working} that work are fine");
     }
 }
 
