@@ -386,6 +386,55 @@ spec:
               observedGeneration: 0
             description: Observed state of the database and its binding. Only Covenant writes it.
             properties:
+              access:
+                description: >-
+                  Who could log in to the database at the last check. Absent if that is unknown:
+                  the check could not look, or Covenant does not check the database in its present
+                  state.
+                properties:
+                  count:
+                    description: How many entries there are, including those not listed.
+                    format: int64
+                    type: integer
+                  roles:
+                    description: >-
+                      At most 64 entries. If there are more, members of the connectRole are left out
+                      first, and then other roles.
+                    items:
+                      description: A role that has LOGIN and may connect, or a class of such roles.
+                      properties:
+                        kind:
+                          description: >-
+                            Login, FormerLogin, Guest, Other or ConnectRole for a role. Public, AdminRole
+                            or Superusers for a class.
+                          maxLength: 63
+                          type: string
+                        passwordTime:
+                          description: When the password of a FormerLogin was set, if that is known.
+                          format: date-time
+                          type: string
+                        role:
+                          description: >-
+                            Name of the role. Absent for a class. The entry of a guest stands for both of
+                            its login roles.
+                          maxLength: 63
+                          type: string
+                        tenant:
+                          description: >-
+                            The Tenant whose team has the role's password, as namespace/name. It may have
+                            been deleted.
+                          maxLength: 317
+                          type: string
+                      type: object
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: atomic
+                type: object
+              admitsNobody:
+                description: >-
+                  True if Covenant has seen that the annotations keep every Tenant away, as those
+                  of an unfinished drop do.
+                type: boolean
               attempt:
                 description: >-
                   Records that provisioning has started. Covenant sets this field before it first

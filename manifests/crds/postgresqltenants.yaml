@@ -576,6 +576,10 @@ spec:
                 maxItems: 256
                 type: array
                 x-kubernetes-list-type: set
+              instance:
+                description: Name of the PostgreSQLInstance that the Tenant's Database is on.
+                maxLength: 253
+                type: string
               login:
                 description: >-
                   The login in the Tenant's Secret, and the progress of its rotation. Present if

@@ -913,6 +913,10 @@ spec:
                         yet. The restart's delays are measured from this time.
                       format: date-time
                       type: string
+                    waitingUntil:
+                      description: When the pending restart begins, if it waits only for a time.
+                      format: date-time
+                      type: string
                   type: object
                 maxItems: 16
                 type: array

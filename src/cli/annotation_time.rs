@@ -8,6 +8,7 @@ use serde::de::{Deserialize, Deserializer, Visitor};
 use crate::format::rfc3339;
 
 /// The value of an annotation if it is an RFC 3339 time.
+#[derive(Clone)]
 pub(super) struct AnnotationTime(pub(super) Option<Timestamp>);
 
 impl<'de> Deserialize<'de> for AnnotationTime {

@@ -18,6 +18,11 @@ pub(super) fn place(is_namespaced: bool, namespace: Option<&str>) -> String {
     }
 }
 
+/// The warning for an empty result, if the user may not see whether the namespace exists.
+pub(super) fn nothing_in(namespace: &str) -> String {
+    format!("nothing was found in namespace {namespace}, which may not exist; check its name")
+}
+
 /// Like [`place`], for a request that has failed. A user who may not list all namespaces may still list some.
 pub(super) fn scope(is_namespaced: bool, namespace: Option<&str>) -> String {
     if is_namespaced && namespace.is_none() {

@@ -40,8 +40,8 @@ pub(crate) enum Closure {
 pub(crate) enum FormerAccess {
     /// The database is imported, so Covenant cannot change its password.
     ImportedPassword,
-    /// PUBLIC or another role can connect.
-    OtherRoles,
+    /// These roles can connect, as the subject of a sentence.
+    OtherRoles(String),
     /// These roles cannot connect any more, but still have sessions.
     Sessions(Vec<String>),
     /// The next team could act as these roles, which have rights beyond the database. No Tenant may show the text.
@@ -74,6 +74,34 @@ impl Database {
             Reservation::Only(tenant) => return Availability::Reserved(tenant),
             Reservation::Anyone => return Availability::Open,
         })
+    }
+
+    /// Whether the annotations keep every Tenant away.
+    pub(crate) fn admits_nobody(&self) -> bool {
+        use Closure::{MalformedReservation, MarkedForDrop, TakenOver};
+        matches!(self.availability(), Availability::Closed(MarkedForDrop | MalformedReservation | TakenOver))
+    }
+
+    /// The Tenants whose teams may know a password that works, as `namespace/name`, the latest first. `tenant` is the bound one.
+    pub(crate) fn password_holders(&self, tenant: Option<&Tenant>) -> Vec<String> {
+        let is_revoked =
+            self.release_of_holder().is_some() && self.status.former_password.as_deref() == Some(REVOKED);
+        let mut holders = Vec::from_iter(self.tenant_name().filter(|_| !is_revoked && !self.is_held()));
+
+        let former = if self.is_import() {
+            let last = self.last_tenant.as_ref().map(ObjectName::of_tenant).or(self.released_tenant());
+            self.hold(tenant, None).and(last)
+        } else {
+            // Until a re-opening is recorded, the last release is still in `status.release`.
+            let release = self.status.release.as_ref().filter(|_| self.tenant_ref.is_none());
+            let is_open = release.is_some() && self.status.former_password.as_deref() != Some(REVOKED);
+            let last = release.or(self.status.last_release.as_ref()).and_then(|it| it.tenant_ref.as_ref());
+            last.filter(|_| is_open || self.needs_revocation(tenant))
+                .map(|it| ObjectName::new(&it.namespace, &it.name))
+        };
+        holders.extend(former.map(|name| name.to_string()));
+        holders.dedup();
+        holders
     }
 
     /// Whether the controller reports a hold.
@@ -116,7 +144,8 @@ impl Database {
             && Condition::find(&self.status.conditions, DatabaseCondition::OtherRolesCanConnect.as_str())
                 .is_some();
         let has_old_password = !self.is_import() && self.needs_revocation(None);
-        has_old_password || self.hold(None, has_other_roles.then_some(&FormerAccess::OtherRoles)).is_some()
+        let found = has_other_roles.then(|| FormerAccess::OtherRoles(String::new()));
+        has_old_password || self.hold(None, found.as_ref()).is_some()
     }
 
     /// Whether a team has had this import, and it is free or has a Tenant that may be another team's.

@@ -85,6 +85,18 @@ pub(crate) fn notes(message: &str) -> Vec<&str> {
     notes
 }
 
+/// The errors of a spec that `message` has joined, for showing each on its own line.
+pub(crate) fn spec_errors(message: &str) -> Vec<&str> {
+    let mut errors = Vec::new();
+    let mut rest = message;
+    while let Some((error, next)) = unquoted(rest, &["\""]).find(|(_, next)| next.starts_with("; spec.")) {
+        errors.push(error);
+        rest = next.trim_start_matches([';', ' ']);
+    }
+    errors.push(if errors.is_empty() { rest } else { rest.strip_suffix('.').unwrap_or(rest) });
+    errors
+}
+
 fn split_at_note(message: &str) -> Option<(&str, &str)> {
     unquoted(message, &["\""]).find_map(|(before, rest)| Some((before, rest.strip_prefix(NOTE_SEPARATOR)?)))
 }

@@ -4,19 +4,29 @@ use std::cell::RefCell;
 use std::path::Path;
 
 use harness::ClusterGuard;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::Shape;
 use crate::support::repository::write;
 
-pub const SHAPES: &[Shape] = &[Shape {
-    name: "broken contracts with ExternalSecrets",
-    command: &["status", "--kubeconfig", "kubeconfig", "--namespace", "shop", "-o", "json"],
-    count: 50,
-    generate: broken_contracts,
-    code: 1,
-    prints: |count| format!("describe externalsecret app-{}\"", count - 1),
-}];
+pub const SHAPES: &[Shape] = &[
+    Shape {
+        name: "broken contracts with ExternalSecrets",
+        command: &["status", "--kubeconfig", "kubeconfig", "--namespace", "shop", "-o", "json"],
+        count: 50,
+        generate: broken_contracts,
+        code: 1,
+        prints: |count| format!("describe externalsecret app-{}\"", count - 1),
+    },
+    Shape {
+        name: "Tenants during an outage",
+        command: &["status", "--kubeconfig", "kubeconfig", "-A"],
+        count: 100,
+        generate: tenants_in_an_outage,
+        code: 1,
+        prints: |count| format!("{0} objects: 0 Ready, {0} not Ready, 0 Unknown", 2 * count),
+    },
+];
 
 thread_local!(static SERVERS: RefCell<Vec<ClusterGuard>> = const { RefCell::new(Vec::new()) });
 
@@ -46,6 +56,42 @@ fn broken_contracts(top: &Path, count: usize) {
         cluster.create(&json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
             "metadata": metadata, "spec": {"secretRef": {"name": name}}}));
         cluster.patch("SecretContract", "shop", &format!("{name}/status"), &status);
+    }
+
+    write(top, "kubeconfig", &std::fs::read_to_string(cluster.kubeconfig()).expect("a kubeconfig"));
+    SERVERS.with_borrow_mut(|servers| servers.push(cluster));
+}
+
+/// Each Tenant has its Database and its Secret, and both objects have an Event.
+fn tenants_in_an_outage(top: &Path, count: usize) {
+    const VERSION: &str = "database.ayatori.ddupan.top/v1alpha1";
+    let cluster = ClusterGuard::take().disposable();
+    cluster.create_namespace("shop");
+
+    let report = |object: &Value, reason: &str, mut status: Value| {
+        let [kind, name, namespace] =
+            [&object["kind"], &object["metadata"]["name"], &object["metadata"]["namespace"]]
+                .map(|field| field.as_str().unwrap_or_default());
+        status["conditions"] = json!([{"type": "Ready", "status": "False", "reason": reason, "observedGeneration": 1,
+            "message": "The server does not answer.", "lastTransitionTime": "2026-01-01T00:00:00Z"}]);
+        cluster.patch(kind, namespace, &format!("{name}/status"), &json!({"status": status}));
+        cluster.create(&json!({"apiVersion": "v1", "kind": "Event", "type": "Warning", "reason": reason,
+            "metadata": {"name": name, "namespace": if namespace.is_empty() { "default" } else { namespace }},
+            "involvedObject": {"kind": kind, "name": name, "namespace": namespace, "uid": object["metadata"]["uid"]}}));
+    };
+    for name in (0..count).map(|number| format!("app{number}")) {
+        let metadata = json!({"name": name, "namespace": "shop"});
+        cluster.create(&json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata}));
+        let tenant = cluster
+            .create(&json!({"apiVersion": VERSION, "kind": "PostgreSQLTenant", "metadata": metadata,
+            "spec": {"databaseRef": {"name": name}}}));
+        let database = cluster.create(&json!({"apiVersion": VERSION, "kind": "PostgreSQLDatabase", "metadata": {"name": name},
+            "spec": {"instanceRef": {"name": "main"}, "database": name, "loginRole": name, "source": "Provision",
+                "tenantRef": {"namespace": "shop", "name": name, "uid": tenant["metadata"]["uid"]}}}));
+
+        let bound = json!({"databaseRef": {"name": name, "uid": database["metadata"]["uid"]}, "binding": {"name": name}});
+        report(&tenant, "InstanceNotReady", bound);
+        report(&database, "ServerUnreachable", json!({}));
     }
 
     write(top, "kubeconfig", &std::fs::read_to_string(cluster.kubeconfig()).expect("a kubeconfig"));

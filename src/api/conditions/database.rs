@@ -17,6 +17,12 @@ closed_words! {
         /// On a Tenant with `spec.rotation`: True when no rotation is due, and only the credentials in the Tenant's Secret
         /// work. False: the reason says what the rotation is waiting for. Does not affect Ready.
         RotationComplete,
+        /// On a Tenant or Database: True while a deletion will drop the data, and that may still exist. Otherwise absent. It
+        /// has the reason of Ready.
+        DropPending,
+        /// On a Tenant: True if Ready reports an earlier problem that the last check could not test again. Otherwise absent.
+        /// It has the reason of Ready.
+        LastCheckFailed,
         /// On a Database that is being deleted: True from just before the drop's first change on the server. If the
         /// annotation `abandon` is set before then, nothing is dropped. If it is set later, Covenant only skips the
         /// remaining steps.

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use crate::cli::exit::tell;
+use crate::cli::exit::tell_steps;
 use crate::cli::view::Target;
 
 /// How long a state must last to be printed. The messages of passing states give advice that the user must not follow.
@@ -29,7 +29,7 @@ impl Announcer {
         if let Some((awaited, _)) = &self.awaited
             && *awaited != self.announced
         {
-            tell(format!("{target} waits for {awaited}"));
+            tell_steps(format!("{target} waits for {awaited}"));
             self.announced.clone_from(awaited);
         }
     }

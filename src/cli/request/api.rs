@@ -10,7 +10,7 @@ use super::plan::objects::{Objects, Peer};
 use crate::api::Kind;
 use crate::api::postgresql_database::EffectiveDatabase;
 use crate::cli::exit::Failure;
-use crate::cli::json::{resource_version, uid};
+use crate::cli::json::{name_of, resource_version, uid};
 use crate::cli::read_errors::{not_found, unreadable};
 use crate::cli::server::Server;
 use crate::cli::view::{DatabaseView, Target};
@@ -53,18 +53,18 @@ fn collection(target: &Target) -> String {
     objects::collection(target.kind, target.namespace.as_deref())
 }
 
-/// Like [`read`], for an object that the user has named in the command `verb`.
-pub(super) fn existing(server: &Server, verb: &str, target: &Target) -> Result<Objects, Failure> {
+/// Like [`read`], for an object that the user has named.
+pub(super) fn existing(server: &Server, target: &Target) -> Result<Objects, Failure> {
     let namespace = target.namespace.as_deref();
     server
         .wait(read(server.client(), target))
         .map_err(|failure| unreadable(target.kind, "get", namespace, failure))?
-        .ok_or_else(|| missing(server, verb, target))
+        .ok_or_else(|| missing(server, target))
 }
 
 /// The error for a `target` that does not exist. Unlike `covenant status`, a request does not accept a database's name on its
-/// server, which anyone can choose. It only suggests the object.
-pub(super) fn missing(server: &Server, verb: &str, target: &Target) -> Failure {
+/// server, which anyone can choose. It gives only the right name, because a command without the user's flags could do more than they asked.
+pub(super) fn missing(server: &Server, target: &Target) -> Failure {
     if target.kind == Kind::PostgreSQLDatabase {
         let mut databases = server.list(target.kind, None).unwrap_or_default();
         databases.retain(|database| EffectiveDatabase::of_object(database).database == Some(&target.name));
@@ -74,10 +74,7 @@ pub(super) fn missing(server: &Server, verb: &str, target: &Target) -> Failure {
                     "{:?} is the name of a database in PostgreSQL, not the name of a PostgreSQLDatabase object",
                     target.name
                 ),
-                format!(
-                    "if you mean that database, run: {}",
-                    Target::of(target.kind, database).command(verb)
-                ),
+                format!("if you mean that database, write pgdb/{} in its place", name_of(database)),
             );
         }
     }

@@ -4,28 +4,19 @@ use serde::{Serialize, Serializer};
 use serde_json::Value;
 
 use crate::api::conditions::{
-    Condition, ConditionStatus, DatabaseCondition, PodsCondition, PodsReason, READY,
+    Condition, ConditionStatus, DatabaseCondition, DatabaseReason, PodsCondition, PodsReason, READY,
 };
-use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::secret_contract::WorkloadStatus;
-use crate::api::stored_phrases::{DROP_PENDING, LAST_SEEN, NEVER_READY, has_drop_warning};
-use crate::api::{Kind, names, raw};
+use crate::api::{names, raw};
 use crate::cli::json::conditions;
+use crate::cli::view::{DatabaseView, Target};
 use crate::format::shell::quote;
-use crate::objects::Effect;
+use crate::objects::reported;
 use crate::rules::restart_advice;
 
 /// The reasons whose remedy is a restart.
 pub(super) const NEED_RESTART: [PodsReason; 3] =
     [PodsReason::PodsOutdated, PodsReason::RestartReverted, PodsReason::NoRecord];
-
-/// The warning for a deleted Tenant whose Database the user may not read.
-pub(super) const UNCONFIRMED_POLICY: &str = "the Database cannot be read, so the reclaim policy may be outdated; if it \
-    has become Delete, this deletion drops the data. If you need the data, ask the platform team to check the policy \
-    before the controller continues the deletion";
-
-/// Opens the warning for a Database whose deleted Tenant may not be bound to it.
-pub(super) const MAY_BE_DROPPED: &str = "The data may be dropped.";
 
 /// Shows the controller's Deployment and its namespace, wherever Covenant is installed.
 pub(super) const FIND_CONTROLLER: &str =
@@ -63,60 +54,36 @@ impl Serialize for Remedy {
     }
 }
 
-/// The remedy for an object that the controller has not processed: check that the controller is running.
-pub(super) fn check_controller() -> Remedy {
-    let command = FIND_CONTROLLER.to_owned();
-    Remedy { step: "check that the controller is running", command: Some(command), is_in_messages: false }
+/// The remedy for an object that the controller has not processed.
+pub(super) fn wait_for_controller(target: &Target) -> Remedy {
+    let step =
+        "wait for the controller; if this times out, ask a cluster administrator whether it is running";
+    Remedy { step, command: Some(format!("{} --wait 1m", target.command("status"))), is_in_messages: false }
 }
 
-/// The step for a message of `object` whose reason alone would suggest a harmful or useless one.
-pub(super) fn step_of_message(object: &Value, message: &str) -> Option<&'static str> {
-    if has_drop_warning(message) {
-        Some(
-            "to keep the data, follow docs/databases/undo-a-deletion.md at once; otherwise, as soon as nothing \
-             delays the drop, the database is dropped for good",
-        )
-    } else if message.starts_with(LAST_SEEN) {
-        Some(
-            "the last check failed, so the message has two parts: a problem found earlier, and the error that \
-             stopped the check. Fix that error first; the next check will show whether the earlier problem remains",
-        )
-    } else if Condition::find_true(&conditions(object), DatabaseCondition::AwaitingLogins).is_some() {
-        Some("wait; Covenant continues when those login attempts have finished")
-    } else if message.contains(NEVER_READY) {
-        Some(
-            "to make its database and role names available again, delete this Database object; that drops nothing on the server",
-        )
-    } else {
-        None
-    }
-}
-
-/// The warning for a deletion that will drop the data, and that the controller has not reported yet.
-pub(super) fn unreported_drop(kind: Kind, object: &Value) -> Option<Problem> {
-    let may_drop = match kind {
-        Kind::PostgreSQLDatabase => database_may_drop(object),
-        Kind::PostgreSQLTenant => tenant_may_drop(object),
-        Kind::SecretContract | Kind::PostgreSQLInstance => false,
-    };
-    if may_drop { pending_drop(object) } else { None }
-}
-
-/// The warning of a drop, if the object's deletion waits for the controller.
-pub(super) fn pending_drop(object: &Value) -> Option<Problem> {
-    Some(Problem { faults: vec![DROP_PENDING.to_owned()], remedy: None, ..waiting_deletion(object)? })
-}
-
-/// Whether a deletion may drop the data. An unreadable Database counts, because a controller of another version may read it.
-pub(super) fn database_may_drop(database: &Value) -> bool {
-    matches!(Effect::of_object(database), None | Some(Effect::Drops))
-}
-
-/// Whether the Tenant's copy of its Database's policy is Delete, or cannot be read.
-fn tenant_may_drop(tenant: &Value) -> bool {
-    let Some(status) = raw::field(Some(tenant), "status") else { return false };
-    let policy = raw::field(Some(status), "reclaimPolicy");
-    !status.is_object() || policy.is_some_and(|policy| policy != ReclaimPolicy::Retain.as_str())
+/// The step for a Tenant or Database whose reason alone would suggest a harmful or useless one. Its message has that step too.
+pub(super) fn step_of_state(object: &Value) -> Option<&'static str> {
+    let conditions = conditions(object);
+    let database = DatabaseView::of(object);
+    Some(match reported::qualifier(&conditions) {
+        Some(DatabaseCondition::DropPending) => {
+            "to keep the data, follow docs/databases/undo-a-deletion.md at once; otherwise, as soon as nothing delays the \
+             drop, the database is dropped for good"
+        }
+        Some(_) => {
+            "the last check failed, so the message has two parts: a problem found earlier, and the error that stopped the \
+             check. Fix that error first; the next check will show whether the earlier problem remains"
+        }
+        None if Condition::find_true(&conditions, DatabaseCondition::AwaitingLogins).is_some() => {
+            "wait; Covenant continues when those login attempts have finished"
+        }
+        None if database.reason() == Some(DatabaseReason::Released)
+            && database.status.was_released_unverified() =>
+        {
+            "do what the message says; the database has never been ready"
+        }
+        None => return None,
+    })
 }
 
 /// Returns a problem if the object is being deleted and still has one of Covenant's finalizers.
@@ -130,7 +97,9 @@ pub(super) fn waiting_deletion(object: &Value) -> Option<Problem> {
         "since {since}, the deletion has been waiting for the controller to remove the finalizer {finalizer}; removing it \
          by hand skips the cleanup"
     );
-    Some(Problem { remedy: Some(check_controller()), ..pending(fault) })
+    let step = "if this lasts, ask a cluster administrator to check that the controller is running";
+    let remedy = Remedy { step, command: Some(FIND_CONTROLLER.to_owned()), is_in_messages: false };
+    Some(Problem { remedy: Some(remedy), ..pending(fault) })
 }
 
 /// A problem that the controller has not reported yet.
@@ -203,27 +172,4 @@ fn command(namespace: &str, reason: PodsReason, workloads: &[&WorkloadStatus]) -
         .map(|one| quote(&format!("{}/{}", one.kind.to_ascii_lowercase(), one.name)).into_owned())
         .collect();
     Some(format!("kubectl --namespace {} {verb} {}", quote(namespace), names.join(" ")))
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn a_malformed_object_warns_of_a_drop_once_it_is_deleted() {
-        for (kind, finalizer) in [
-            (Kind::PostgreSQLDatabase, names::DATABASE_FINALIZER),
-            (Kind::PostgreSQLTenant, names::TENANT_FINALIZER),
-        ] {
-            for status in [json!(3), json!({"reclaimPolicy": 3, "release": 3})] {
-                let mut object =
-                    json!({"metadata": {"finalizers": [finalizer]}, "spec": {}, "status": status});
-                assert!(unreported_drop(kind, &object).is_none(), "{object}");
-                object["metadata"]["deletionTimestamp"] = json!("then");
-                assert_eq!(unreported_drop(kind, &object).unwrap().faults, [DROP_PENDING]);
-            }
-        }
-    }
 }

@@ -2,12 +2,10 @@
 
 use serde_json::Value;
 
-use super::advice::{MAY_BE_DROPPED, Problem, UNCONFIRMED_POLICY};
 use super::revocation::{self, Stage};
 use crate::api::Kind;
 use crate::api::conditions::{Condition, DatabaseCondition};
 use crate::api::postgresql_tenant::grants::GrantState;
-use crate::api::stored_phrases::has_drop_warning;
 use crate::cli::json::conditions;
 use crate::cli::view::TenantView;
 
@@ -48,18 +46,6 @@ impl Alarm {
             }
         }
         alarms
-    }
-
-    /// The alarm for a problem that warns of a drop.
-    pub(super) fn of_drop(problem: &Problem) -> Option<Self> {
-        let opens_with = |phrase: &str| problem.faults.iter().any(|fault| fault.starts_with(phrase));
-        if problem.faults.iter().any(|fault| has_drop_warning(fault)) {
-            Some(Self::Drop)
-        } else if opens_with(MAY_BE_DROPPED) || opens_with(UNCONFIRMED_POLICY) {
-            Some(Self::PossibleDrop)
-        } else {
-            None
-        }
     }
 
     /// What follows the object's name in its first line.

@@ -1,15 +1,19 @@
 //! Describes a Tenant, Database or Instance, from those of its objects that the user may read. No value of a Secret is used.
 
+use std::fmt::Write as _;
+
 use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::Value;
 
+use super::audit::{Audit, age_or_unknown};
 use super::events::age;
+use super::related::Related;
 use crate::api::postgresql_database::effective::{EffectiveDatabase, ReclaimPolicy};
 use crate::api::postgresql_instance::{EffectiveInstance, PostgreSQLInstanceStatus};
 use crate::api::{Kind, names};
-use crate::cli::json::{name_of, namespace_of};
-use crate::cli::server::Server;
+use crate::cli::exit::printable;
+use crate::cli::json::name_of;
 use crate::cli::view::{DatabaseView, TenantView, status_of};
 use crate::objects::Effect;
 
@@ -23,12 +27,20 @@ pub(super) struct Details {
     #[serde(skip_serializing_if = "Option::is_none")]
     version: Option<String>,
     pub(super) database: Option<String>,
+    /// The database of another Tenant that the Secret leads to.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    shared_database: Option<String>,
     pub(super) tenant: Option<String>,
     user: Option<String>,
     secret: Option<String>,
     reclaim_policy: Option<String>,
     password_time: Option<Timestamp>,
     next_rotation_time: Option<Timestamp>,
+    #[serde(flatten)]
+    pub(super) audit: Option<Audit>,
+    /// The role of a running overlap.
+    #[serde(skip)]
+    previous_user: Option<String>,
     /// The owner and its twin, if there is one. Only the Tenant says which of them is in use.
     #[serde(skip)]
     logins: Option<String>,
@@ -53,8 +65,8 @@ enum Caveat {
 }
 
 impl Details {
-    /// The facts that a Database has itself, which are enough for a list.
-    pub(super) fn of_database(database: &DatabaseView<'_>) -> Self {
+    /// The facts that a Database has itself.
+    fn of_database(database: &DatabaseView<'_>) -> Self {
         let status = &database.status;
         let (policy, policy_caveat) = if Effect::of_object(database.object) == Some(Effect::KeepsByRelease) {
             (ReclaimPolicy::Retain, Some(Caveat::DeleteSuspended))
@@ -76,7 +88,7 @@ impl Details {
             logins,
             reclaim_policy: Some(policy.as_str().to_owned()),
             policy_caveat,
-            password_time: status.password_time.as_ref().and_then(|time| time.parse().ok()),
+            password_time: database.password_time(),
             is_import: database.is_import(),
             ..Self::default()
         }
@@ -91,49 +103,51 @@ impl Details {
         }
     }
 
-    /// Collects all facts. Returns `None` for a contract, and for a Tenant that is not bound.
-    pub(super) fn read(server: &Server, kind: Kind, object: &Value) -> Option<Self> {
-        let mut details = match kind {
-            Kind::PostgreSQLTenant => Self::read_for_tenant(server, &TenantView::of(object))?,
-            Kind::PostgreSQLDatabase => Self::read_for_database(server, &DatabaseView::of(object)),
-            Kind::PostgreSQLInstance => return Some(Self::of_instance(object)),
-            Kind::SecretContract => return None,
+    /// `None` for a contract, for a Tenant that is not bound, and in a list for all but Databases.
+    pub(super) fn of(kind: Kind, object: &Value, is_named: bool, related: &Related) -> Option<Self> {
+        let details = match kind {
+            Kind::PostgreSQLDatabase => {
+                Self::of_audited_database(&DatabaseView::of(object), is_named, related)
+            }
+            Kind::PostgreSQLTenant if is_named => Self::of_tenant(&TenantView::of(object), related)?,
+            Kind::PostgreSQLInstance if is_named => return Some(Self::of_instance(object)),
+            _ => return None,
         };
-        if let Some(name) = &details.instance
-            && let Ok(Some(instance)) = server.get(Kind::PostgreSQLInstance, None, name)
-        {
-            details.address = address(&instance);
-        }
-        Some(details)
+        let instance = related.instance_of(kind, object);
+        let name = instance.as_ref().map(|instance| instance.name.clone());
+        Some(Self {
+            instance: name,
+            address: related.get(instance).ok().flatten().and_then(address),
+            ..details
+        })
     }
 
-    fn read_for_tenant(server: &Server, tenant: &TenantView<'_>) -> Option<Self> {
-        let stored = server.get(Kind::PostgreSQLDatabase, None, tenant.recorded_database()?).ok().flatten();
-        let details = match stored.as_ref().map(DatabaseView::of) {
-            Some(database) if database.is_bound_to(tenant) => Self::of_database(&database),
+    fn of_tenant(tenant: &TenantView<'_>, related: &Related) -> Option<Self> {
+        tenant.recorded_database()?;
+        // A team may read its Secret, although not its Database. The annotation of an import tells only when it was stored.
+        let secret = related.secret(tenant).filter(|_| !tenant.status.imported);
+        let details = match related.database_of(tenant) {
+            Ok(Some(database)) => Self::of_database(&database),
             _ => Self {
-                instance: tenant.instance().map(str::to_owned),
                 database: tenant.status.database.clone(),
                 tenant: Some(tenant.metadata.key().1.to_string()),
                 reclaim_policy: tenant.status.reclaim_policy.clone(),
                 policy_caveat: tenant.metadata.is_deleting.then_some(Caveat::Unconfirmed),
-                password_time: delivered_time(server, tenant),
+                password_time: secret.and_then(|it| it.annotations.get(names::ROTATED_AT_ANNOTATION)?.0),
                 is_import: tenant.status.imported,
                 ..Self::default()
             },
         };
-        Some(details.with_login(tenant))
+        let shared_database =
+            tenant.delivery.database.clone().filter(|name| Some(name) != details.database.as_ref());
+        Some(Self { shared_database, ..details.with_login(tenant) })
     }
 
-    fn read_for_database(server: &Server, database: &DatabaseView<'_>) -> Self {
-        let details = Self::of_database(database);
-        let Some(holder) = database.holder() else { return details };
-        let Ok(stored) = server.get(holder.kind, holder.namespace.as_deref(), &holder.name) else {
-            return Self { has_schedule: true, ..details };
-        };
-        match stored.as_ref().map(TenantView::of) {
-            Some(tenant) if database.is_bound_to(&tenant) => details.with_login(&tenant),
-            _ => details,
+    fn of_audited_database(database: &DatabaseView<'_>, is_named: bool, related: &Related) -> Self {
+        let details = Self { audit: Some(Audit::of(database, related)), ..Self::of_database(database) };
+        match related.tenant_of(database) {
+            Ok(Some(tenant)) if is_named && database.is_bound_to(&tenant) => details.with_login(&tenant),
+            found => Self { has_schedule: found.is_err(), ..details },
         }
     }
 
@@ -141,14 +155,23 @@ impl Details {
         let login = tenant.status.login.clone().unwrap_or_default();
         self.user =
             if login.username.is_empty() { tenant.status.login_role.clone() } else { Some(login.username) };
+        self.previous_user = login.previous_username;
         self.secret = tenant.delivered_secret().map(str::to_owned);
         self.has_schedule = tenant.rotation.is_some_and(|policy| policy.every.is_some());
         self.next_rotation_time = login.next_rotation_time.and_then(|time| time.parse().ok());
         self
     }
 
-    /// The labels and texts for the report on an object of `kind`.
-    pub(super) fn lines(&self, kind: Kind, now: Timestamp) -> Vec<(&'static str, String)> {
+    /// Formats the details for the report on an object of `kind`.
+    pub(super) fn text(&self, kind: Kind, now: Timestamp) -> String {
+        let mut text = String::new();
+        for (label, detail) in self.lines(kind, now) {
+            let _ = writeln!(text, "  {label}: {}", printable(&detail));
+        }
+        text + &self.audit.as_ref().map_or_default(|audit| audit.text(now))
+    }
+
+    fn lines(&self, kind: Kind, now: Timestamp) -> Vec<(&'static str, String)> {
         let known = |fact: &Option<String>| fact.as_deref().unwrap_or("unknown").to_owned();
         if kind == Kind::PostgreSQLInstance {
             return vec![("Address", known(&self.address)), ("PostgreSQL version", known(&self.version))];
@@ -158,7 +181,11 @@ impl Details {
             Some(address) => format!("{} ({address})", known(&self.instance)),
             None => known(&self.instance),
         };
-        let mut lines = vec![("Server", server), ("Database", known(&self.database))];
+        let database = match &self.shared_database {
+            Some(shared) => format!("{shared} (as a guest; the Tenant's own is {})", known(&self.database)),
+            None => known(&self.database),
+        };
+        let mut lines = vec![("Server", server), ("Database", database)];
         if kind == Kind::PostgreSQLDatabase {
             lines.extend(self.tenant.clone().map(|tenant| ("Tenant", tenant)));
         }
@@ -181,13 +208,23 @@ impl Details {
         }
         lines.push(("Reclaim policy", policy));
 
-        lines.push(("Password age", self.password_age(now)));
+        let age = age_or_unknown(self.password_time, now);
+        lines.push((
+            "Password age",
+            match (&self.audit, &self.previous_user) {
+                (Some(audit), _) => audit.password_age(now),
+                (None, Some(previous)) => {
+                    format!("{age}, but the older password of {previous:?} still works")
+                }
+                (None, None) => age,
+            },
+        ));
+        let holders = self.audit.as_ref().map_or_default(|audit| audit.password_holders.join(", "));
+        if !holders.is_empty() && Some(&holders) != self.tenant.as_ref() {
+            lines.push(("Password known to", holders));
+        }
         lines.push(("Next rotation", self.next_rotation(now)));
         lines
-    }
-
-    pub(super) fn password_age(&self, now: Timestamp) -> String {
-        self.password_time.map_or_else(|| "unknown".to_owned(), |time| age(time, now))
     }
 
     fn next_rotation(&self, now: Timestamp) -> String {
@@ -201,17 +238,6 @@ impl Details {
             None => "not scheduled".to_owned(),
         }
     }
-}
-
-/// The time of the password in a Tenant's Secret, which a team may read although it may not read its Database.
-fn delivered_time(server: &Server, tenant: &TenantView<'_>) -> Option<Timestamp> {
-    // The annotation of an import tells only when its password was stored.
-    if tenant.status.imported {
-        return None;
-    }
-    let secret = server.secret(namespace_of(tenant.object), tenant.delivered_secret()?);
-    let time = secret.found()?.annotations.get(names::ROTATED_AT_ANNOTATION)?;
-    String::from_utf8_lossy(time.expose()).parse().ok()
 }
 
 fn address(instance: &Value) -> Option<String> {

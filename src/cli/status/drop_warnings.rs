@@ -1,123 +1,123 @@
-//! Corrects the warning that a deleted Tenant's data will be dropped, by reading the other side of the binding.
+//! Decides whether to warn that a deletion will drop the data, from both sides of the binding.
 //!
 //! While the controller is down, a Tenant's status shows neither a new policy of its Database nor the annotation `abandon`, and
 //! a Database's status does not show that its Tenant is being deleted.
 
-use std::cell::LazyCell;
-
 use serde_json::Value;
 
-use super::advice::{self, MAY_BE_DROPPED, Problem, UNCONFIRMED_POLICY};
-use super::subject::Subject;
-use crate::api::Kind;
-use crate::api::conditions::{ConditionStatus, DatabaseCondition};
-use crate::api::stored_phrases::{DROP_PENDING, after_drop_warning, has_drop_warning};
-use crate::cli::json::{conditions, is_deleting, uid};
-use crate::cli::server::Server;
+use super::advice::{self, Problem};
+use super::alarm::Alarm;
+use super::related::Related;
+use crate::api::conditions::{Condition, DatabaseCondition};
+use crate::api::postgresql_database::effective::ReclaimPolicy;
+use crate::api::stored_phrases::DROP_PENDING;
+use crate::api::{Kind, raw};
+use crate::cli::json::conditions;
 use crate::cli::view::{DatabaseView, TenantView};
-use crate::rules::facts::ReadFailure;
+use crate::objects::{Effect, reported};
 
-/// Adds missing warnings and removes outdated ones.
-pub(super) fn correct(server: &Server, subjects: &mut [Subject]) {
-    // One list serves all Databases. It is read only if one of them can be dropped.
-    let tenants = LazyCell::new(|| server.list(Kind::PostgreSQLTenant, None).ok());
-    for subject in subjects {
-        match subject.kind {
-            Kind::PostgreSQLTenant => correct_tenant(server, subject),
-            Kind::PostgreSQLDatabase
-                if !has_warning(subject) && advice::database_may_drop(&subject.object) =>
-            {
-                if let Some(tenant) = tenant_of(server, &subject.object, tenants.as_deref())
-                    && is_deleting(&tenant)
-                {
-                    warn_of_deleted_tenant(subject, &tenant);
-                }
-            }
-            _ => {}
+const UNCONFIRMED_POLICY: &str = "the Database cannot be read, so the reclaim policy may be outdated; if it has become \
+    Delete, this deletion drops the data. If you need the data, ask the platform team to check the policy before the \
+    controller continues the deletion";
+
+pub(super) enum DropWarning {
+    /// The message of Ready has the warning.
+    Reported,
+    /// It has, but the Database shows that the data is kept.
+    Outdated,
+    /// The controller has not seen the deletion yet.
+    Unreported(Alarm, Problem),
+}
+
+/// `is_current` says whether Ready is about the object's present generation.
+pub(super) fn of(kind: Kind, object: &Value, is_current: bool, related: &Related) -> Option<DropWarning> {
+    let is_reported = reported::qualifier(&conditions(object)) == Some(DatabaseCondition::DropPending);
+    let is_unseen = !is_current && advice::waiting_deletion(object).is_some();
+    match kind {
+        Kind::PostgreSQLTenant => of_tenant(object, is_reported, is_unseen, related),
+        Kind::PostgreSQLDatabase if is_reported => Some(DropWarning::Reported),
+        Kind::PostgreSQLDatabase if may_drop(object) && is_unseen => {
+            Some(unreported(Alarm::Drop, DROP_PENDING))
         }
+        Kind::PostgreSQLDatabase if may_drop(object) => of_deleted_tenant(&DatabaseView::of(object), related),
+        _ => None,
     }
 }
 
-/// A warning stays if the user may not read the Database.
-fn correct_tenant(server: &Server, tenant: &mut Subject) {
-    if has_warning(tenant) {
-        if let Ok(Some(database)) = bound_database(server, &tenant.object)
-            && !advice::database_may_drop(&database)
-            && !has_drop_started(&database)
-        {
-            tenant.report.problems.retain_mut(withdraw);
-        }
-        return;
-    }
+fn of_tenant(tenant: &Value, is_reported: bool, is_unseen: bool, related: &Related) -> Option<DropWarning> {
+    let database = related.database_of(&TenantView::of(tenant));
+    // Once the drop has begun, the annotation `abandon` may come too late.
+    let has_started =
+        |it| Condition::find(&conditions(it), DatabaseCondition::DropStarted.as_str()).is_some();
+    let drops = database
+        .as_ref()
+        .ok()
+        .and_then(Option::as_ref)
+        .map(|it| may_drop(it.object) || has_started(it.object));
 
-    let report = &mut tenant.report;
-    if report.reason.is_some() && !report.is_outdated {
-        return;
+    if is_reported {
+        Some(if drops == Some(false) { DropWarning::Outdated } else { DropWarning::Reported })
+    } else if is_unseen && drops.unwrap_or_else(|| has_copy_of_delete(tenant)) {
+        Some(unreported(Alarm::Drop, DROP_PENDING))
+    } else {
+        (is_unseen && database.is_err()).then(|| unreported(Alarm::PossibleDrop, UNCONFIRMED_POLICY))
     }
-    let Some(mut warning) = advice::pending_drop(&tenant.object) else { return };
-
-    match bound_database(server, &tenant.object) {
-        Ok(Some(database)) if advice::database_may_drop(&database) => {}
-        Ok(_) => return,
-        Err(_) => warning.faults = vec![UNCONFIRMED_POLICY.to_owned()],
-    }
-    report.problems.insert(0, warning);
-}
-
-/// Finds the Tenant that the Database names. Reads it by name if the Tenants could not be listed.
-fn tenant_of(server: &Server, database: &Value, listed: Option<&[Value]>) -> Option<Value> {
-    let database = DatabaseView::of(database);
-    let holder = database.holder()?;
-    let has_uid = |tenant: &Value| database.is_assigned_to(uid(tenant));
-    if let Some(tenants) = listed {
-        return tenants.iter().find(|tenant| has_uid(tenant)).cloned();
-    }
-    server.get(holder.kind, holder.namespace.as_deref(), &holder.name).ok()?.filter(has_uid)
 }
 
 /// The Tenant's finalizers do not matter: the controller also drops the data if only a foreign one holds the Tenant.
-fn warn_of_deleted_tenant(database: &mut Subject, tenant: &Value) {
+fn of_deleted_tenant(database: &DatabaseView<'_>, related: &Related) -> Option<DropWarning> {
+    let tenant = related.tenant_of(database).ok()?.filter(|tenant| tenant.metadata.is_deleting)?;
     // If the binding is unfinished or in doubt, the controller may keep the data.
-    let is_bound = DatabaseView::of(&database.object).is_bound_to(&TenantView::of(tenant));
-    let verdict = if is_bound { DROP_PENDING } else { MAY_BE_DROPPED };
-    let warning = advice::pending(format!("{verdict} Its Tenant is being deleted."));
-    database.report.problems.insert(0, warning);
-    if database.report.is_ready() {
-        database.report.ready = ConditionStatus::Unknown;
+    let (alarm, verdict) = if database.is_bound_to(&tenant) {
+        (Alarm::Drop, DROP_PENDING)
+    } else {
+        (Alarm::PossibleDrop, "The data may be dropped.")
+    };
+    Some(unreported(alarm, &format!("{verdict} Its Tenant is being deleted.")))
+}
+
+fn unreported(alarm: Alarm, warning: &str) -> DropWarning {
+    DropWarning::Unreported(alarm, advice::pending(warning.to_owned()))
+}
+
+/// Whether a deletion may drop the data. An unreadable Database counts, because a controller of another version may read it.
+fn may_drop(database: &Value) -> bool {
+    matches!(Effect::of_object(database), None | Some(Effect::Drops))
+}
+
+/// Whether the Tenant's copy of its Database's policy is Delete, or cannot be read.
+fn has_copy_of_delete(tenant: &Value) -> bool {
+    let Some(status) = raw::field(Some(tenant), "status") else { return false };
+    let policy = raw::field(Some(status), "reclaimPolicy");
+    !status.is_object() || policy.is_some_and(|policy| policy != ReclaimPolicy::Retain.as_str())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::api::names;
+
+    #[test]
+    fn a_malformed_object_warns_of_a_drop_once_it_is_deleted() {
+        for (kind, finalizer) in [
+            (Kind::PostgreSQLDatabase, names::DATABASE_FINALIZER),
+            (Kind::PostgreSQLTenant, names::TENANT_FINALIZER),
+        ] {
+            for status in [json!(3), json!({"reclaimPolicy": 3, "release": 3})] {
+                let warning = |object: &Value| of(kind, object, false, &Related::default());
+                let mut object =
+                    json!({"metadata": {"finalizers": [finalizer]}, "spec": {}, "status": status});
+                assert!(warning(&object).is_none(), "{object}");
+
+                object["metadata"]["deletionTimestamp"] = json!("then");
+
+                assert!(
+                    matches!(warning(&object), Some(DropWarning::Unreported(Alarm::Drop, _))),
+                    "{object}"
+                );
+            }
+        }
     }
-}
-
-fn has_warning(subject: &Subject) -> bool {
-    subject.report.problems.iter().any(warns_of_drop)
-}
-
-fn warns_of_drop(problem: &Problem) -> bool {
-    problem.faults.iter().any(|fault| has_drop_warning(fault))
-}
-
-/// Removes the warning from `problem`, and returns whether anything is left to report.
-fn withdraw(problem: &mut Problem) -> bool {
-    if !warns_of_drop(problem) {
-        return true;
-    }
-    for fault in &mut problem.faults {
-        *fault = after_drop_warning(fault).unwrap_or(fault).trim_start().to_owned();
-    }
-    problem.faults.retain(|fault| !fault.is_empty());
-    // The remedy was to stop the drop.
-    problem.remedy = None;
-    !problem.faults.is_empty()
-}
-
-/// Reads the Database that is bound to the Tenant.
-fn bound_database(server: &Server, tenant: &Value) -> Result<Option<Value>, ReadFailure> {
-    let tenant = TenantView::of(tenant);
-    let Some(name) = tenant.recorded_database() else { return Ok(None) };
-    let database = server.get(Kind::PostgreSQLDatabase, None, name)?;
-    Ok(database.filter(|database| DatabaseView::of(database).is_bound_to(&tenant)))
-}
-
-/// Once the drop has begun, the annotation `abandon` may come too late.
-fn has_drop_started(database: &Value) -> bool {
-    conditions(database).iter().any(|it| it.type_ == DatabaseCondition::DropStarted.as_str())
 }

@@ -1,6 +1,7 @@
 //! Prints an object's recent Events. If the user may not read Events, prints a one-line notice; the exit code is not
 //! affected.
 
+use std::collections::HashMap;
 use std::fmt::Write as _;
 
 use jiff::Timestamp;
@@ -8,26 +9,39 @@ use serde_json::Value;
 
 use super::resolved::{self, Outcome};
 use crate::api::Kind;
-use crate::api::stored_phrases::{NOTE_SEPARATOR, PASSWORD_WARNINGS, after_drop_warning, has_drop_warning};
+use crate::api::conditions::{Condition, DatabaseCondition};
+use crate::api::stored_phrases::without_drop_warning;
 use crate::cli::exit::printable;
 use crate::cli::json::{conditions, text_at, uid};
 use crate::cli::layout::{Style, fault};
 use crate::cli::server::Server;
+use crate::objects::reported;
 use crate::rules::facts::ReadFailure;
 
 /// The maximum number of Events to print per object.
 const SHOWN: usize = 5;
 
-/// The Events for all objects of one kind, or a message that explains why they could not be read.
-pub(super) struct Events(pub(super) Result<Vec<Value>, String>);
+/// The Events for all objects of one kind by UID, oldest first, or a message that explains why they could not be read.
+pub(super) struct Events(Result<HashMap<String, Vec<Value>>, String>);
 
 impl Events {
+    pub(super) fn new(listed: Result<Vec<Value>, String>) -> Self {
+        Self(listed.map(|mut events| {
+            events.sort_by_cached_key(last);
+            let mut by_uid = HashMap::<_, Vec<_>>::new();
+            for event in events {
+                by_uid.entry(text_at(&event, "/involvedObject/uid").to_owned()).or_default().push(event);
+            }
+            by_uid
+        }))
+    }
+
     /// Lists the Events for objects of `kind`. Events for a cluster-scoped kind are in the namespace `default`.
     pub(super) fn read(server: &Server, kind: Kind, namespace: Option<&str>) -> Self {
         let namespace = if kind.namespaced() { namespace } else { Some("default") };
         let place = crate::cli::read_errors::scope(true, namespace);
         let read = server.events(kind, namespace);
-        Self(read.map_err(|failure| match failure {
+        Self::new(read.map_err(|failure| match failure {
             ReadFailure::Status(401 | 403) => format!("not shown: you may not list events{place}"),
             other => format!("not shown: they cannot be read{place}: {other}"),
         }))
@@ -40,7 +54,7 @@ impl Events {
 
     /// Formats an object's latest Events, oldest first, under a heading. Empty if there are none.
     pub(super) fn of(&self, kind: Kind, object: &Value, style: Style, now: Timestamp) -> String {
-        section("Events", &lines(kind, object, &self.about(object), now), style)
+        section("Events", &lines(kind, object, self.about(object), now), style)
     }
 
     /// Like [`Self::of`], but only with the Warnings that are neither resolved nor shown by a condition.
@@ -49,7 +63,7 @@ impl Events {
         let events = self.about(object);
 
         let mut lines = Vec::new();
-        for (event, outcome) in events.iter().zip(resolved::among(kind, object, &events)) {
+        for (event, outcome) in events.iter().zip(resolved::among(kind, object, events)) {
             let is_shown = conditions.iter().any(|condition| condition.reason == text_at(event, "/reason"));
             if text_at(event, "/type") == "Warning" && outcome != Outcome::Resolved && !is_shown {
                 lines.push(line(event, outcome, &[], now));
@@ -58,22 +72,16 @@ impl Events {
         section("Warnings", &lines, style)
     }
 
-    /// The Events about `object`, oldest first.
-    fn about(&self, object: &Value) -> Vec<&Value> {
-        let own = uid(object);
-        let is_about = |event: &&Value| text_at(event, "/involvedObject/uid") == own && !own.is_empty();
-        let mut about: Vec<&Value> = self.0.iter().flatten().filter(is_about).collect();
-        about.sort_by_key(|event| last(event));
-        about
+    fn about(&self, object: &Value) -> &[Value] {
+        self.0.as_ref().ok().and_then(|by_uid| by_uid.get(uid(object))).map_or(&[], Vec::as_slice)
     }
 }
 
 /// Formats each of an object's `events`.
-fn lines(kind: Kind, object: &Value, events: &[&Value], now: Timestamp) -> Vec<String> {
+fn lines(kind: Kind, object: &Value, events: &[Value], now: Timestamp) -> Vec<String> {
     let conditions = conditions(object);
-    let messages: Vec<&str> = conditions.iter().map(|condition| condition.message.as_str()).collect();
     let outcomes = resolved::among(kind, object, events);
-    events.iter().zip(outcomes).map(|(event, outcome)| line(event, outcome, &messages, now)).collect()
+    events.iter().zip(outcomes).map(|(event, outcome)| line(event, outcome, &conditions, now)).collect()
 }
 
 /// Formats the last of `lines` under a heading. Empty if there are none.
@@ -94,39 +102,23 @@ fn section(heading: &str, lines: &[String], style: Style) -> String {
 }
 
 /// Formats an Event as `Warning KeysInvalid, 5m ago, 3 times: …`. One that is out of date loses its message, because that
-/// advice may now do harm. What `condition_messages` say already is left out too.
-fn line(event: &Value, outcome: Outcome, condition_messages: &[&str], now: Timestamp) -> String {
+/// advice may now do harm, and the status says what is true of the password. What `conditions` say already is left out too.
+fn line(event: &Value, outcome: Outcome, conditions: &[Condition], now: Timestamp) -> String {
     let summary = summary(event, now);
-    let message = match outcome {
-        Outcome::Open => text_at(event, "/message").to_owned(),
-        Outcome::Replaced => match password_warnings(text_at(event, "/message")) {
-            Some(warnings) => warnings,
-            None => return summary,
-        },
-        Outcome::Resolved => return format!("{summary} (resolved)"),
+    let message = text_at(event, "/message");
+    let is_repeat = |it: &Condition| {
+        !it.message.is_empty() && (message.contains(&it.message) || it.message.contains(message))
     };
-
-    let is_repeat = |other: &&str| !other.is_empty() && (message.contains(other) || other.contains(&message));
-    if condition_messages.iter().any(is_repeat) {
-        return summary;
+    let mut others = conditions.iter().filter(|it| it.type_ != DatabaseCondition::DropPending.as_str());
+    match outcome {
+        Outcome::Resolved => format!("{summary} (resolved)"),
+        Outcome::Open if !others.any(is_repeat) => {
+            let is_warned = reported::qualifier(conditions) == Some(DatabaseCondition::DropPending);
+            let message = if is_warned { without_drop_warning(message) } else { message };
+            format!("{summary}: {}", message.split_whitespace().collect::<Vec<_>>().join(" "))
+        }
+        Outcome::Open | Outcome::Replaced => summary,
     }
-
-    let is_warned = condition_messages.iter().any(|other| has_drop_warning(other));
-    let message = match after_drop_warning(&message) {
-        Some(rest) if is_warned => rest,
-        _ => message.as_str(),
-    };
-    format!("{summary}: {}", message.split_whitespace().collect::<Vec<_>>().join(" "))
-}
-
-/// The clauses of `message` that say that a password may still work, if it has any. The next reason need not repeat them.
-fn password_warnings(message: &str) -> Option<String> {
-    let separated = message.replace(NOTE_SEPARATOR, "; ").replace(". ", "; ").replace(": ", "; ");
-    let is_warning = |clause: &&str| PASSWORD_WARNINGS.iter().any(|phrase| clause.contains(phrase));
-    let clauses = separated.split("; ").map(|clause| clause.trim_end_matches('.'));
-
-    let warnings: Vec<&str> = clauses.filter(is_warning).collect();
-    if warnings.is_empty() { None } else { Some(format!("{}.", warnings.join("; "))) }
 }
 
 /// Formats an Event without its message.
@@ -182,7 +174,7 @@ mod tests {
         let mut events: Vec<Value> = (20..27).rev().map(|number| event(number, "1")).collect();
         events.push(event(28, "2"));
         events[0]["series"] = json!({"count": 3, "lastObservedTime": "2026-10-10T08:29:30.000000Z"});
-        let output = Events(Ok(events)).of(KIND, &json!({"metadata": {"uid": "1"}}), STYLE, now());
+        let output = Events::new(Ok(events)).of(KIND, &json!({"metadata": {"uid": "1"}}), STYLE, now());
         assert_eq!(
             output,
             "  Events (the last 5 of 7):\n\
@@ -197,8 +189,8 @@ mod tests {
     #[test]
     fn no_events_print_nothing_and_forbidden_events_one_line() {
         let object = json!({"metadata": {"uid": "1"}});
-        assert_eq!(Events(Ok(vec![event(1, "2")])).of(KIND, &object, STYLE, now()), "");
-        let forbidden = Events(Err("not shown: you may not list events in namespace shop".to_owned()));
+        assert_eq!(Events::new(Ok(vec![event(1, "2")])).of(KIND, &object, STYLE, now()), "");
+        let forbidden = Events::new(Err("not shown: you may not list events in namespace shop".to_owned()));
         assert_eq!(
             forbidden.notice().unwrap(),
             "  Events: not shown: you may not list events in namespace shop\n"
@@ -209,9 +201,13 @@ mod tests {
     fn an_event_of_the_older_api_has_its_time_and_count() {
         let event = json!({"type": "Normal", "reason": "Bound", "message": "is bound", "count": 2,
             "lastTimestamp": "2026-10-08T08:30:00Z", "eventTime": null});
-        assert_eq!(line(&event, Outcome::Open, &["waits"], now()), "Normal Bound, 2d ago, 2 times: is bound");
+        let saying = |message: &str| [Condition { message: message.to_owned(), ..Condition::default() }];
         assert_eq!(
-            line(&event, Outcome::Open, &["is bound."], now()),
+            line(&event, Outcome::Open, &saying("waits"), now()),
+            "Normal Bound, 2d ago, 2 times: is bound"
+        );
+        assert_eq!(
+            line(&event, Outcome::Open, &saying("is bound."), now()),
             "Normal Bound, 2d ago, 2 times",
             "the object says it itself"
         );

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, HashSet};
 use std::time::{Duration, Instant};
 
-use super::subject::Subject;
+use super::subject::{Subject, Subjects};
 use crate::api::Kind;
 use crate::api::secret_contract::SecretContractStatus;
 use crate::cli::exit::{Failure, tell};
@@ -12,6 +12,7 @@ use crate::cli::json::namespace_of;
 use crate::cli::server::Server;
 use crate::objects::stored;
 use crate::rules::facts::{Lookup, ReadFailure};
+use crate::rules::text::counted;
 use crate::scan::SecretName;
 
 /// How long `covenant status` waits for the controller without `--wait`.
@@ -41,17 +42,16 @@ pub(super) fn check(server: &Server, contracts: &[&Subject]) -> Vec<Result<Optio
     verdicts.collect()
 }
 
-/// Calls `read` until the status of each contract that is Ready has described its Secret, for a few seconds at most. Returns
-/// the last objects read, and whether they are complete and up to date.
+/// Calls `read` until the status of each contract that is Ready has described its Secret, for a few seconds at most.
 pub(super) fn read(
     server: &Server,
-    read: impl Fn() -> Result<(Vec<Subject>, bool), Failure>,
-) -> Result<(Vec<Subject>, bool), Failure> {
+    read: impl Fn() -> Result<Subjects, Failure>,
+) -> Result<Subjects, Failure> {
     // A contract has to pass only once. In a large list, some Secret has always just changed.
     let mut passed = HashSet::new();
     let mut begun = None;
     loop {
-        let (mut subjects, is_complete) = read()?;
+        let (mut subjects, incomplete) = read()?;
         let is_open = |it: &Subject| {
             it.kind == Kind::SecretContract && it.report.is_ready() && !passed.contains(&it.report.title())
         };
@@ -76,7 +76,8 @@ pub(super) fn read(
             for doubt in &doubts {
                 tell(format!("{doubt}; try again, or add --wait 1m"));
             }
-            return Ok((subjects, is_complete && doubts.is_empty()));
+            let outdated = format!("the status of {} may be outdated", counted(doubts.len(), "contract"));
+            return Ok((subjects, incomplete.or(doubts.first().map(|_| outdated))));
         }
         std::thread::sleep(PAUSE);
     }

@@ -1,25 +1,10 @@
 //! Shows both sides of a shared database: each grant of its owner, and the access of a guest.
 
-use serde_json::Value;
-
-use super::subject::Subject;
-use crate::api::Kind;
 use crate::api::postgresql_tenant::grants::{GrantReason, GrantState, GrantStatus};
 use crate::cli::json::generation;
 use crate::cli::view::TenantView;
 
-/// Adds a note for each grant to the reports of Tenants.
-pub(super) fn add(subjects: &mut [Subject]) {
-    for subject in subjects.iter_mut().filter(|subject| subject.kind == Kind::PostgreSQLTenant) {
-        subject.report.notes.extend(notes(&subject.object));
-        if awaited(subject).is_some() {
-            subject.report.caveat = Some("a grant is not in effect");
-        }
-    }
-}
-
-fn notes(tenant: &Value) -> Vec<String> {
-    let tenant = TenantView::of(tenant);
+pub(super) fn notes(tenant: &TenantView<'_>) -> Vec<String> {
     let status = &tenant.status;
     let mut notes: Vec<String> = status.grants.iter().map(describe).collect();
     // An outdated status may be about another database than the one in the spec.
@@ -43,8 +28,7 @@ fn describe(grant: &GrantStatus) -> String {
 
 /// Describes the first grant that `--wait` waits for: one that must end, has failed, or is being put into effect. A grant that
 /// waits for its guest does not hold up the owner's deployment.
-pub(super) fn awaited(subject: &Subject) -> Option<String> {
-    let status = TenantView::of(&subject.object).parsed.status;
+pub(super) fn awaited(tenant: &TenantView<'_>) -> Option<String> {
     let is_unfinished = |grant: &&GrantStatus| {
         grant.state == GrantState::Ending.as_str()
             || !matches!(
@@ -52,14 +36,17 @@ pub(super) fn awaited(subject: &Subject) -> Option<String> {
                 Some(GrantReason::Granted | GrantReason::NoConsent | GrantReason::GuestNotReady)
             )
     };
-    let GrantStatus { tenant_ref: guest, state, reason, .. } = status.grants.iter().find(is_unfinished)?;
-    let owner = subject.report.title();
-    Some(format!("the grant of {owner} to {}/{} is {state} ({reason})", guest.namespace, guest.name))
+    let GrantStatus { tenant_ref: guest, state, reason, .. } =
+        tenant.status.grants.iter().find(is_unfinished)?;
+    Some(format!(
+        "the grant of {} to {}/{} is {state} ({reason})",
+        tenant.target, guest.namespace, guest.name
+    ))
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     use super::*;
 
@@ -81,7 +68,10 @@ mod tests {
                 "Waiting (OtherInstance): create the guest Tenant on the same Instance as the granting Tenant",
             ),
         ] {
-            assert_eq!(notes(&tenant), [format!("Grant to analytics/reports: ReadOnly, {expected}")]);
+            assert_eq!(
+                notes(&TenantView::of(&tenant)),
+                [format!("Grant to analytics/reports: ReadOnly, {expected}")]
+            );
         }
     }
 
@@ -89,16 +79,14 @@ mod tests {
     fn access_of_a_guest_is_shown_only_for_its_current_spec() {
         let mut guest = json!({"metadata": {"generation": 1}, "spec": {"delivery": {"database": "orders"}},
             "status": {"observedGeneration": 1, "grantedAccess": "ReadWrite"}});
-        assert_eq!(notes(&guest), ["Guest in the database \"orders\": ReadWrite"]);
+        assert_eq!(notes(&TenantView::of(&guest)), ["Guest in the database \"orders\": ReadWrite"]);
         guest["metadata"]["generation"] = json!(2);
-        assert!(notes(&guest).is_empty());
+        assert!(notes(&TenantView::of(&guest)).is_empty());
     }
 
     #[test]
     fn wait_covers_endings_and_failures_but_no_missing_consent() {
-        let waits = |state, reason| {
-            awaited(&Subject::new(Kind::PostgreSQLTenant, owner(state, reason, ""))).is_some()
-        };
+        let waits = |state, reason| awaited(&TenantView::of(&owner(state, reason, ""))).is_some();
         assert!(waits("Ending", "AccessRemains"));
         assert!(waits("Waiting", "Preparing"));
         assert!(waits("Waiting", "GrantFailed"));

@@ -86,9 +86,7 @@ pub(super) fn word(report: &Report) -> &str {
     let worst = match report.alarm() {
         Some(Alarm::NotRevoked) => return PasswordChangeReason::RevocationPending.as_str(),
         Some(Alarm::RemainingAccess) => return DatabaseCondition::GrantsEnding.as_str(),
-        Some(Alarm::Drop | Alarm::PossibleDrop) => {
-            report.problems.iter().find(|problem| Alarm::of_drop(problem).is_some())
-        }
+        Some(Alarm::Drop | Alarm::PossibleDrop) => report.problems.first(),
         Some(Alarm::LoginsClosed | Alarm::Undelivered) => {
             beside_ready(DatabaseCondition::PasswordChangePending)
         }

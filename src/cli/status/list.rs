@@ -1,43 +1,58 @@
 //! Puts the text output together: the order of the objects, the causes that they share, and their Events.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
 use std::fmt::Write as _;
 
 use jiff::Timestamp;
 
 use super::events::Events;
-use super::headline::{self, Urgency};
+use super::headline;
 use super::report::Report;
 use super::subject::Subject;
 use super::text;
 use crate::api::Kind;
 use crate::api::conditions::{ConditionStatus, READY};
 use crate::api::stored_phrases::NOTE_SEPARATOR;
+use crate::cli::exit::printable;
 use crate::cli::json::conditions;
 use crate::cli::layout::Style;
 use crate::cli::view::{DatabaseView, TenantView};
 
 /// The objects about which there is the same to say.
-struct Block {
-    urgency: Urgency,
-    headlines: Vec<String>,
+struct Block<'a> {
+    reports: Vec<&'a Report>,
     body: String,
+    notes: Vec<String>,
+    events: String,
 }
 
-impl Block {
-    fn text(&self) -> String {
-        let mut text = self.headlines.concat();
-        if self.headlines.len() > 1 && !self.body.is_empty() {
-            let _ = writeln!(text, "  For each of these {} objects:", self.headlines.len());
+impl<'a> Block<'a> {
+    /// `noted` has the first object of each note that has been printed.
+    fn text(self, noted: &mut HashMap<String, &'a Report>, style: Style) -> String {
+        let mut rest = self.body;
+        for note in self.notes {
+            if let Some(first) = noted.get(&note) {
+                let _ = writeln!(rest, "  The same note as for {}", printable(&first.title()));
+            } else {
+                rest += &note;
+                noted.extend(self.reports.first().map(|first| (note, *first)));
+            }
         }
-        text + &self.body
+        rest += &self.events;
+
+        let mut text: String = self.reports.iter().map(|report| headline::of(report, style)).collect();
+        if self.reports.len() > 1 && !rest.is_empty() {
+            let _ = writeln!(text, "  For each of these {} objects:", self.reports.len());
+        }
+        text + &rest
     }
 }
 
 /// Formats the reports. `read_events` is called at most once for each kind.
 ///
-/// Of several objects, those with an alarm come first, and the end names the worst of them again. Those that are fine follow
-/// with one line each, so that the other problems stay on the screen.
+/// Of several objects, those that are fine come first, with one line each. The worst problem comes last, so that it stays on the
+/// screen.
 pub(super) fn text(
     subjects: &mut [Subject],
     read_events: impl Fn(Kind) -> Events,
@@ -63,104 +78,75 @@ pub(super) fn text(
         }
     }
 
-    // A Tenant comes before its Database, whose name is usually generated.
-    detailed.sort_by_cached_key(|subject| {
-        (headline::urgency(&subject.report), subject.kind == Kind::PostgreSQLDatabase)
-    });
-    let (alarms, others): (Vec<_>, Vec<_>) = blocks(&detailed, are_several, read_events, style, now)
-        .into_iter()
-        .partition(|block| matches!(block.urgency, Urgency::Alarm(_)));
-
-    let mut texts: Vec<String> = alarms.iter().map(Block::text).collect();
+    let mut texts = Vec::new();
     if !brief.is_empty() {
         texts.push(brief);
     }
     if !databases.is_empty() {
         texts.push(text::inventory(&databases, now));
     }
-    texts.extend(others.iter().map(Block::text));
-    if are_several {
-        let reports: Vec<_> = subjects.iter().map(|subject| &subject.report).collect();
-        texts.push(most_urgent(&alarms, &others) + &style.line(&text::counts(&reports)));
-    }
+
+    // A Tenant comes after its Database, whose name is usually generated.
+    detailed.sort_by_cached_key(|it| {
+        (Reverse(headline::urgency(&it.report)), it.kind != Kind::PostgreSQLDatabase)
+    });
+    let mut noted = HashMap::new();
+    let blocks = blocks(&detailed, are_several, read_events, style, now);
+    texts.extend(blocks.into_iter().map(|block| block.text(&mut noted, style)));
     texts.join("\n")
 }
 
 /// Formats `subjects`, and joins those that only differ in their first line. An object has Events if it was named or is not
 /// Ready. In a list, only the Warnings that add to its conditions are shown.
-fn blocks(
-    subjects: &[&Subject],
+fn blocks<'a>(
+    subjects: &[&'a Subject],
     are_several: bool,
     read_events: impl Fn(Kind) -> Events,
     style: Style,
     now: Timestamp,
-) -> Vec<Block> {
-    let mut events = BTreeMap::new();
-    let mut blocks: Vec<Block> = Vec::new();
+) -> Vec<Block<'a>> {
+    let mut all_events = BTreeMap::new();
+    let mut blocks: Vec<Block<'_>> = Vec::new();
     let mut positions = BTreeMap::new();
     for Subject { kind, object, report, is_named, .. } in subjects {
-        let details = match &report.details {
-            Some(details) if *is_named => details.lines(*kind, now),
-            _ => Vec::new(),
-        };
-        let mut body = text::body(report, &details, style);
+        let details = report.details.as_ref().filter(|_| *is_named).map_or_default(|it| it.text(*kind, now));
+        let (body, notes) = (text::body(report, &details, style), text::notes(report, style));
 
         // If a kind's Events cannot be listed, say that once, under the first object.
         let mut notice = None;
+        let mut events = String::new();
         if *is_named || !report.is_ready() {
-            let events = events.entry(*kind).or_insert_with(|| {
-                let events = read_events(*kind);
-                notice = events.notice();
-                events
+            let listed = all_events.entry(*kind).or_insert_with(|| {
+                let listed = read_events(*kind);
+                notice = listed.notice();
+                listed
             });
-            if *is_named || !are_several {
-                body += &events.of(*kind, object, style, now);
-            } else {
-                body += &events.warnings_of(*kind, object, style, now);
-            }
+            let format = if *is_named || !are_several { Events::of } else { Events::warnings_of };
+            events = format(listed, *kind, object, style, now);
         }
 
-        let urgency = headline::urgency(report);
         let mut position = blocks.len();
         if !is_named {
-            position = *positions.entry((urgency, body.clone())).or_insert(position);
+            let content = (headline::urgency(report), body.clone(), notes.clone(), events.clone());
+            position = *positions.entry(content).or_insert(position);
         }
 
         if position == blocks.len() {
-            blocks.push(Block { urgency, headlines: Vec::new(), body });
+            blocks.push(Block { reports: Vec::new(), body, notes, events });
         }
         if let Some(block) = blocks.get_mut(position) {
-            block.headlines.push(headline::of(report, style));
-            block.body.extend(notice);
+            block.reports.push(report);
+            block.events.extend(notice);
         }
     }
     blocks
 }
 
-/// Repeats the first line of the worst alarm, or else of a lost database, because a long list scrolls it off the screen.
-fn most_urgent(alarms: &[Block], others: &[Block]) -> String {
-    let (urgent, place): (Vec<&Block>, _) = if alarms.is_empty() {
-        (others.iter().filter(|block| block.urgency == Urgency::DatabaseLost).collect(), "above")
-    } else {
-        (alarms.iter().collect(), "at the top")
-    };
-
-    let mut headlines = urgent.iter().flat_map(|block| &block.headlines);
-    let Some(worst) = headlines.next() else { return String::new() };
-    match headlines.count() {
-        0 => format!("Most urgent: {worst}"),
-        more => format!("Most urgent, with {more} more {place}: {worst}"),
-    }
-}
-
 /// Where an object quotes the message of its Instance, and that message is printed too, refers to the Instance instead.
 fn refer_to_instances(subjects: &mut [Subject]) {
     let mut causes = HashMap::new();
-    let mut instances_of_databases = HashMap::new();
     for Subject { kind, object, report, .. } in &*subjects {
-        if *kind == Kind::PostgreSQLDatabase {
-            instances_of_databases.insert(report.name.clone(), DatabaseView::of(object).parsed.instance);
-        } else if *kind == Kind::PostgreSQLInstance && report.stored != ConditionStatus::True {
+        if *kind == Kind::PostgreSQLInstance && report.stored != ConditionStatus::True {
             let ready = conditions(object).into_iter().find(|condition| condition.type_ == READY);
             let message = ready.map_or_default(|ready| ready.message);
             let cause = message.split(NOTE_SEPARATOR).next().unwrap_or_default().trim_end_matches('.');
@@ -172,12 +158,10 @@ fn refer_to_instances(subjects: &mut [Subject]) {
 
     for Subject { kind, object, report, .. } in subjects.iter_mut().filter(|subject| !subject.is_named) {
         let instance = match kind {
-            Kind::PostgreSQLDatabase => instances_of_databases.get(&report.name).cloned(),
+            Kind::PostgreSQLDatabase => Some(DatabaseView::of(object).parsed.instance),
             Kind::PostgreSQLTenant => {
                 let tenant = TenantView::of(object);
-                let of_database =
-                    tenant.recorded_database().and_then(|name| instances_of_databases.get(name));
-                of_database.cloned().or(tenant.instance().map(str::to_owned))
+                tenant.instance().map(str::to_owned).or(tenant.parsed.status.instance)
             }
             Kind::SecretContract | Kind::PostgreSQLInstance => continue,
         };

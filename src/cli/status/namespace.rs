@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::subject::Subject;
+use super::subject::{Subject, Subjects};
 use crate::api::Kind;
 use crate::cli::exit::{Failure, tell};
 use crate::cli::read_errors::{forbidden, unlistable};
@@ -14,14 +14,13 @@ use crate::format::shell::quote;
 use crate::rules::facts::ReadFailure;
 
 /// Lists the Covenant objects in `namespace`, ordered by kind. If `namespace` is `None`, lists those of the whole cluster.
-/// The `bool` is false if the list is incomplete because a request failed.
 ///
 /// A namespace's list also has the Instances and Databases that its Tenants use. They do not affect the exit code.
 ///
 /// # Errors
 ///
 /// Fails if none of the kinds can be listed.
-pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Subject>, bool), Failure> {
+pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<Subjects, Failure> {
     let place = |kind: Kind| if kind.namespaced() { namespace } else { None };
     let listed = Kind::ALL.map(|kind| (kind, server.list(kind, place(kind))));
     let [_, _, databases, tenants] = listed.each_ref().map(|(_, found)| found.as_deref().unwrap_or_default());
@@ -70,7 +69,7 @@ pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Subjec
             hidden.join(" and ")
         ));
     }
-    Ok((subjects, failures.is_empty()))
+    Ok((subjects, failures.first().map(|_| "not all kinds could be listed".to_owned())))
 }
 
 /// Returns the kind and name of each Database and Instance that the namespace's Tenants use.

@@ -3,22 +3,17 @@
 //!
 //! A *request* is a `rotate` or `revoke` annotation, which asks for a new password.
 
-use std::collections::BTreeMap;
-
 use serde_json::Value;
 
-use super::subject::Subject;
-use super::{revocation, unfinished_drop};
+use super::related::Related;
+use super::{grants, unfinished_drop};
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::{Kind, names};
 use crate::cli::json::{annotation, is_deleting, name_of, namespace_of};
-use crate::cli::server::Server;
 use crate::cli::view::{DatabaseView, TenantView};
 use crate::objects::{Availability, Closure, Reservation};
-use crate::rules::facts::{Lookup, SecretFacts};
 use crate::rules::suggestion::nearest;
-use crate::scan::SecretName;
 
 const IGNORED_REQUEST: &str = "a request for a new password has no effect";
 
@@ -80,81 +75,45 @@ fn mistake(kind: Kind, object: &Value, is_label: bool, key: &str, value: &str) -
     Some(Mistake { is_request, text: format!("the {field} {key} on {kind} {name} has no effect: {remedy}") })
 }
 
-/// Adds notes about ineffective annotations and pending password changes to the reports of Tenants and Databases.
-pub(super) fn add(server: &Server, subjects: &mut [Subject]) {
-    let database_of = |subject: &Subject| {
-        let tenant = (subject.kind == Kind::PostgreSQLTenant).then(|| TenantView::of(&subject.object))?;
-        let name = tenant.recorded_database()?;
-        let is_it = |one: &&Subject| one.kind == Kind::PostgreSQLDatabase && one.report.name == name;
-        let listed = subjects.iter().find(is_it).map(|one| one.object.clone());
-        // Ignore errors: most teams lack the permission to read their cluster-scoped Database.
-        listed.or_else(|| server.get(Kind::PostgreSQLDatabase, None, name).ok().flatten())
-    };
+/// The notes of a Tenant or Database, and what its first line says about the worst of them.
+pub(super) fn of(kind: Kind, object: &Value, related: &Related) -> (Vec<String>, Option<&'static str>) {
+    let sentence = |note| format!("Note: {note}.");
+    let is_mistaken = mistakes(kind, object).iter().any(|mistake| mistake.is_request);
+    match kind {
+        Kind::PostgreSQLTenant => {
+            let tenant = TenantView::of(object);
+            let on_secret = of_secret(&tenant, related);
+            let ignored = (is_mistaken || !on_secret.is_empty()).then_some(IGNORED_REQUEST);
 
-    let databases: Vec<_> = subjects.iter().map(database_of).collect();
-    for (subject, database) in subjects.iter_mut().zip(databases) {
-        add_to(subject, database.as_ref());
-    }
-    add_for_secrets(server, subjects);
-}
-
-/// Adds the notes of one object. `database` is a Tenant's Database, if it could be read.
-fn add_to(Subject { kind, object, report, .. }: &mut Subject, database: Option<&Value>) {
-    let notes = match kind {
-        Kind::PostgreSQLTenant => of_tenant(object, database),
+            let own = of_tenant(object, related.get(tenant.database_target()).ok().flatten());
+            let notes =
+                grants::notes(&tenant).into_iter().chain(own.into_iter().map(sentence)).chain(on_secret);
+            (notes.collect(), ignored.or(grants::awaited(&tenant).map(|_| "a grant is not in effect")))
+        }
         Kind::PostgreSQLDatabase => {
-            of_database(object).into_iter().chain(reservation(object)).chain(how_to_drop(object)).collect()
-        }
-        Kind::SecretContract | Kind::PostgreSQLInstance => return,
-    };
-    report.notes.extend(notes.iter().map(|note| format!("Note: {note}.")));
+            let of_drop = unfinished_drop::notes(&DatabaseView::of(object));
+            let caveat =
+                is_mistaken.then_some(IGNORED_REQUEST).or(of_drop.first().map(|_| unfinished_drop::CAVEAT));
 
-    if *kind == Kind::PostgreSQLDatabase {
-        unfinished_drop::add_to(report, object);
-    }
-    if mistakes(*kind, object).iter().any(|mistake| mistake.is_request) {
-        report.caveat = Some(IGNORED_REQUEST);
-    }
-    let warning = match database {
-        Some(database) => revocation::warning(Kind::PostgreSQLDatabase, database),
-        // Once the server has ended the old password, the Tenant is not Ready, and says so itself.
-        None => revocation::of_unread_database(object).filter(|_| report.is_ready()),
-    };
-    if let Some(warning) = warning {
-        report.warn_of_revocation(warning);
+            let notes = of_database(object).into_iter().chain(reservation(object)).chain(how_to_drop(object));
+            (notes.chain(of_drop).map(sentence).collect(), caveat)
+        }
+        Kind::SecretContract | Kind::PostgreSQLInstance => (Vec::new(), None),
     }
 }
 
-/// Notes the requests that were set on a Tenant's Secret. Skips Secrets that the user may not read.
-fn add_for_secrets(server: &Server, subjects: &mut [Subject]) {
-    let mut tenants = BTreeMap::new();
-    for tenant in subjects.iter_mut().filter(|subject| subject.kind == Kind::PostgreSQLTenant) {
-        if let Some(secret) = TenantView::of(&tenant.object).delivered_secret().map(str::to_owned) {
-            tenants.insert(SecretName::new(namespace_of(&tenant.object), &secret), tenant);
-        }
-    }
-    server.read_secrets(tenants.keys().cloned().collect(), |name, secret| {
-        if let (Some(tenant), Lookup::Found(secret)) = (tenants.get_mut(&name), secret) {
-            for note in of_secret(&secret, &tenant.object) {
-                tenant.report.notes.push(note);
-                tenant.report.caveat = Some(IGNORED_REQUEST);
-            }
-        }
-        true
-    });
-}
-
-fn of_secret(secret: &SecretFacts, tenant: &Value) -> Vec<String> {
+/// Notes the requests that were set on a Tenant's Secret.
+fn of_secret(tenant: &TenantView<'_>, related: &Related) -> Vec<String> {
     let note = |key: &String| {
         let request =
             if meant_word(key, false, &REQUESTS)? == "revoke" { Request::Revoke } else { Request::Rotate };
         Some(format!(
             "Note: the annotation {key} on Secret {} has no effect. Remove it, and run: {}",
-            secret.name,
-            request.on_tenant(namespace_of(tenant), name_of(tenant))
+            tenant.delivered_secret()?,
+            request.on_tenant(namespace_of(tenant.object), name_of(tenant.object))
         ))
     };
-    secret.annotations.keys().filter_map(note).collect()
+    related.secret(tenant).into_iter().flat_map(|secret| secret.annotations.keys()).filter_map(note).collect()
 }
 
 fn of_database(database: &Value) -> Vec<String> {
@@ -232,7 +191,6 @@ mod tests {
 
     use super::*;
     use crate::api::names::{ABANDON_ANNOTATION, HAND_BACK_ANNOTATION, REVOKE_ANNOTATION, ROTATE_ANNOTATION};
-    use crate::cli::status::alarm::Alarm;
 
     fn found(kind: Kind, field: &str, key: &str, value: &str) -> Vec<Mistake> {
         mistakes(kind, &json!({"metadata": {"name": "orders", field: {key: value}}}))
@@ -290,27 +248,13 @@ mod tests {
     }
 
     #[test]
-    fn pending_revocation_of_a_database_is_an_alarm_on_its_tenant_too() {
-        let report = |database: &Value| {
-            let mut tenant = Subject::new(Kind::PostgreSQLTenant, json!({}));
-            add_to(&mut tenant, Some(database));
-            tenant.report
-        };
-        let mut database = json!({"metadata": {"name": "db", "annotations": {REVOKE_ANNOTATION: "leak"}}});
-        let pending = report(&database);
-        assert_eq!(pending.alarm(), Some(Alarm::NotRevoked));
-        assert!(pending.notes[0].contains("\"leak\" on PostgreSQLDatabase db is not done"), "{pending:?}");
-        database["status"] = json!({"revocation": "leak"});
-        assert_eq!(report(&database).alarm(), None);
-    }
-
-    #[test]
     fn mistaken_request_reaches_the_first_line() {
         for (key, caveat) in [("revoke", Some(IGNORED_REQUEST)), ("abandon", None)] {
-            let mut tenant =
-                Subject::new(Kind::PostgreSQLTenant, json!({"metadata": {"annotations": {key: "1"}}}));
-            add_to(&mut tenant, None);
-            assert_eq!((tenant.report.caveat, tenant.report.notes.len()), (caveat, 1));
+            let tenant = json!({"metadata": {"annotations": {key: "1"}}});
+
+            let (notes, found) = of(Kind::PostgreSQLTenant, &tenant, &Related::default());
+
+            assert_eq!((found, notes.len()), (caveat, 1));
         }
     }
 

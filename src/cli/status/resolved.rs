@@ -25,7 +25,7 @@ pub(super) enum Outcome {
 }
 
 /// The outcome of each of an object's `events`. They are ordered from the oldest to the newest.
-pub(super) fn among(kind: Kind, object: &Value, events: &[&Value]) -> Vec<Outcome> {
+pub(super) fn among(kind: Kind, object: &Value, events: &[Value]) -> Vec<Outcome> {
     let status = Status { kind, object, conditions: conditions(object) };
     let last_recovery = events.iter().rposition(|event| is_recovery(kind, event));
 

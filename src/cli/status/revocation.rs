@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use super::advice::{self, Problem};
+use super::related::Related;
 use crate::api::Kind;
 use crate::api::conditions::{AccessReason, Condition, DatabaseCondition, PasswordChangeReason};
 use crate::api::texts::MAY_STILL_WORK;
@@ -72,15 +73,23 @@ pub(super) fn warning(kind: Kind, object: &Value) -> Option<String> {
     Some(format!("the revocation {value:?}{place} is not done, and {MAY_STILL_WORK}."))
 }
 
-/// The warning for a `revoke` request on a Tenant's Database, from the Tenant's status alone.
-pub(super) fn of_unread_database(tenant: &Value) -> Option<String> {
-    let value = TenantView::of(tenant).parsed.status.database_requests?.revoke?;
-    Some(format!("the revocation {value:?} on its PostgreSQLDatabase is not done, and {MAY_STILL_WORK}."))
-}
+/// The warnings that no condition of the object gives. A Tenant also gets that for a request on its Database.
+pub(super) fn unreported(kind: Kind, object: &Value, is_ready: bool, related: &Related) -> Vec<String> {
+    let own = warning(kind, object).filter(|_| reported(kind, object) != Some(Stage::Requested));
 
-/// The [`warning`], unless a condition gives it already.
-pub(super) fn unreported(kind: Kind, object: &Value) -> Option<String> {
-    if reported(kind, object) == Some(Stage::Requested) { None } else { warning(kind, object) }
+    let tenant = TenantView::of(object);
+    let of_database = match related.get(tenant.database_target()) {
+        Ok(Some(database)) => warning(Kind::PostgreSQLDatabase, database),
+        // Once the server has ended the old password, the Tenant is not Ready, and says so itself.
+        _ => tenant.parsed.status.database_requests.and_then(|it| it.revoke).filter(|_| is_ready).map(
+            |value| {
+                format!(
+                    "the revocation {value:?} on its PostgreSQLDatabase is not done, and {MAY_STILL_WORK}."
+                )
+            },
+        ),
+    };
+    own.into_iter().chain(of_database).collect()
 }
 
 /// The problem for a `warning` that no condition gives.

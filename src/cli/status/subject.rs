@@ -16,6 +16,9 @@ pub(super) struct Subject {
     pub(super) counts: bool,
 }
 
+/// The objects that were read, and what fails the command whatever they say, for the last line.
+pub(super) type Subjects = (Vec<Subject>, Option<String>);
+
 impl Subject {
     pub(super) fn new(kind: Kind, object: Value) -> Self {
         Self { kind, report: Report::of(kind, &object), object, is_named: false, counts: true }

@@ -4,23 +4,22 @@ use std::fmt::Write as _;
 
 use jiff::Timestamp;
 
-use super::advice::{Remedy, check_controller};
+use super::advice::{Remedy, wait_for_controller};
+use super::details::Details;
 use super::headline;
 use super::report::Report;
-use crate::api::conditions::{ConditionStatus, DatabaseCondition, READY};
-use crate::api::stored_phrases::{NOTE_SEPARATOR, after_drop_warning};
+use crate::api::conditions::{DatabaseCondition, READY};
+use crate::api::stored_phrases::{NOTE_SEPARATOR, without_drop_warning};
 use crate::cli::exit::printable;
 use crate::cli::layout::{Style, fault, remedy};
 use crate::rules::secret_contract::state::has_note;
-use crate::rules::text::counted;
 
 /// The indentation of a condition's line, and of the errors and the remedy below it.
 const CONDITION_INDENT: usize = 2;
 const ERROR_INDENT: usize = 4;
 
-/// Formats what follows the first line of an object. `details` are the labels and texts that describe it.
-pub(super) fn body(report: &Report, details: &[(&str, String)], style: Style) -> String {
-    let notes = note_lines(report, style);
+/// Formats what follows the first line of an object, up to its notes. `details` are the lines that describe it.
+pub(super) fn body(report: &Report, details: &str, style: Style) -> String {
     let mut text = String::new();
     if report.alarm().is_some() {
         let _ = writeln!(text, "  It {}", headline::readiness(report, style));
@@ -30,7 +29,7 @@ pub(super) fn body(report: &Report, details: &[(&str, String)], style: Style) ->
         // The problems of such an object are about its deletion or a revocation, and may warn of a drop.
         let faults = report.problems.iter().flat_map(|problem| &problem.faults);
         text.extend(faults.map(|found| message_lines(found, CONDITION_INDENT, style)));
-        return format!("{text}{}{notes}", remedy_lines(&check_controller(), CONDITION_INDENT, style));
+        return text + &remedy_lines(&wait_for_controller(&report.target), CONDITION_INDENT, style);
     }
 
     if report.is_deleted {
@@ -42,17 +41,12 @@ pub(super) fn body(report: &Report, details: &[(&str, String)], style: Style) ->
     if let Some(phase) = &report.phase {
         let _ = writeln!(text, "  Phase: {}", printable(phase));
     }
-    for (label, detail) in details {
-        let _ = writeln!(text, "  {label}: {}", printable(detail));
-    }
-
-    text + &problem_lines(report, style) + &notes
+    text + details + &problem_lines(report, style)
 }
 
 /// Formats each problem with its remedy.
 fn problem_lines(report: &Report, style: Style) -> String {
     let mut text = String::new();
-    let mut has_warned_of_drop = false;
     for problem in &report.problems {
         let mut indentation = CONDITION_INDENT;
         // Print no heading for the Ready condition: the start of the report already shows it.
@@ -66,15 +60,12 @@ fn problem_lines(report: &Report, style: Style) -> String {
         }
 
         for found in &problem.faults {
-            let mut found =
-                if problem.condition == READY { without_pending_note(found, report) } else { found };
-            // Ready and DropStarted both open with this warning.
-            if let Some(rest) = after_drop_warning(found) {
-                if has_warned_of_drop {
-                    found = rest.trim_start();
-                }
-                has_warned_of_drop = true;
-            }
+            // DropStarted repeats the warning of Ready.
+            let found = if problem.condition == READY {
+                without_pending_note(found, report)
+            } else {
+                without_drop_warning(found)
+            };
             text.push_str(&message_lines(found, indentation, style));
         }
         text.extend(problem.remedy.iter().map(|step| remedy_lines(step, indentation, style)));
@@ -83,16 +74,16 @@ fn problem_lines(report: &Report, style: Style) -> String {
 }
 
 /// Formats the notes, except for those that a problem shows already.
-fn note_lines(report: &Report, style: Style) -> String {
-    let mut text = String::new();
+pub(super) fn notes(report: &Report, style: Style) -> Vec<String> {
+    let mut notes = Vec::new();
     for note in &report.notes {
         let rest = without_pending_note(note, report);
         let is_shown = rest.len() < note.len() && !has_note(rest);
         if !is_shown && !pending_changes(report).any(|fault| fault == note) {
-            text.push_str(&message_lines(rest, CONDITION_INDENT, style));
+            notes.push(message_lines(rest, CONDITION_INDENT, style));
         }
     }
-    text
+    notes
 }
 
 /// Removes the last note from `message` if it repeats the condition PasswordChangePending, as that of Ready does.
@@ -111,27 +102,37 @@ fn pending_changes(report: &Report) -> impl Iterator<Item = &String> {
         .flat_map(|problem| &problem.faults)
 }
 
-/// Formats Databases as a table. Like kubectl's, its rows are never wrapped.
+/// Formats Databases as a table. TENANT has the teams that may know a password, or else the Tenant in the spec.
 pub(super) fn inventory(databases: &[&Report], now: Timestamp) -> String {
     let mut rows = Vec::new();
     for report in databases {
-        let Some(details) = &report.details else { continue };
-        let password_age = details.password_age(now);
+        let Some(details @ Details { audit: Some(audit), .. }) = &report.details else { continue };
+        let holders = Some(audit.password_holders.join(",")).filter(|holders| !holders.is_empty());
         let cells = [
-            details.database.as_deref(),
-            details.instance.as_deref(),
-            details.tenant.as_deref(),
-            Some(headline::word(report)),
-            Some(password_age.as_str()),
-            Some(report.name.as_str()),
+            details.database.clone(),
+            details.instance.clone(),
+            holders.or(details.tenant.clone()),
+            Some(headline::word(report).to_owned()),
+            Some(audit.password_age(now)),
+            Some(report.name.clone()),
         ];
-        rows.push(cells.map(|cell| printable(cell.unwrap_or("-"))));
+        rows.push(cells.map(|cell| cell.unwrap_or_else(|| "-".to_owned())));
     }
 
     rows.sort();
-    rows.insert(0, ["DATABASE", "SERVER", "TENANT", "STATUS", "PASSWORD-AGE", "NAME"].map(str::to_owned));
+    table(["DATABASE", "SERVER", "TENANT", "STATUS", "PASSWORD-AGE", "NAME"], rows, 0)
+}
 
-    let mut widths = [0; 6];
+/// Like kubectl's, the rows are never wrapped.
+pub(super) fn table<const N: usize>(
+    titles: [&str; N],
+    rows: impl IntoIterator<Item = [String; N]>,
+    indentation: usize,
+) -> String {
+    let rows = rows.into_iter().map(|row| row.map(|cell| printable(&cell)));
+    let rows: Vec<_> = [titles.map(str::to_owned)].into_iter().chain(rows).collect();
+
+    let mut widths = [0; N];
     for row in &rows {
         for (width, cell) in widths.iter_mut().zip(row) {
             *width = cell.chars().count().max(*width);
@@ -139,25 +140,11 @@ pub(super) fn inventory(databases: &[&Report], now: Timestamp) -> String {
     }
 
     let mut text = String::new();
-    for [cells @ .., name] in &rows {
-        for (cell, width) in cells.iter().zip(widths) {
-            let _ = write!(text, "{cell:width$}  ");
-        }
-        let _ = writeln!(text, "{name}");
+    for row in &rows {
+        let cells: Vec<_> = row.iter().zip(widths).map(|(cell, width)| format!("{cell:width$}")).collect();
+        let _ = writeln!(text, "{:indentation$}{}", "", cells.join("  ").trim_end());
     }
     text
-}
-
-/// The summary line, such as `51 objects: 41 Ready, 9 not Ready, 1 Unknown`.
-pub(super) fn counts(reports: &[&Report]) -> String {
-    let count = |status| reports.iter().filter(|report| report.ready == status).count();
-    format!(
-        "{}: {} Ready, {} not Ready, {} Unknown",
-        counted(reports.len(), "object"),
-        count(ConditionStatus::True),
-        count(ConditionStatus::False),
-        count(ConditionStatus::Unknown),
-    )
 }
 
 fn message_lines(message: &str, indentation: usize, style: Style) -> String {
@@ -191,8 +178,8 @@ mod tests {
     use crate::rules::secret_contract::state;
     use crate::rules::{Installation, shape};
 
-    fn of(report: &Report, details: &[(&str, String)], style: Style) -> String {
-        headline::of(report, style) + &body(report, details, style)
+    fn of(report: &Report, style: Style) -> String {
+        headline::of(report, style) + &body(report, "", style) + &notes(report, style).concat()
     }
 
     fn contract(conditions: &Value, rest: &Value) -> Value {
@@ -209,7 +196,7 @@ mod tests {
     /// Returns the text output for a contract, and whether the contract is Ready.
     fn of_contract(object: &Value, width: usize) -> (String, bool) {
         let report = Report::of(Kind::SecretContract, object);
-        (of(&report, &[], Style { colour: false, width }), report.is_ready())
+        (of(&report, Style { colour: false, width }), report.is_ready())
     }
 
     #[test]
@@ -217,7 +204,7 @@ mod tests {
         let object = json!({"spec": {}, "status": 3, "metadata":
             {"name": "orders", "deletionTimestamp": "then", "finalizers": [names::DATABASE_FINALIZER]}});
         let report = Report::of(Kind::PostgreSQLDatabase, &object);
-        let text = of(&report, &[], Style { colour: false, width: 100 });
+        let text = of(&report, Style { colour: false, width: 100 });
         assert!(text.contains("The data will be dropped"), "{text}");
     }
 
@@ -299,7 +286,7 @@ mod tests {
         let report = Report::of(Kind::PostgreSQLDatabase, &object);
 
         assert_eq!(
-            of(&report, &[], Style { colour: false, width: 80 }),
+            of(&report, Style { colour: false, width: 80 }),
             r#"PostgreSQLDatabase shop-orders is not Ready: DropBlocked
   The database cannot be dropped. Objects remain in the database "reports".
     There, an administrator of the server runs:
@@ -324,7 +311,7 @@ mod tests {
         object["status"] = json!({});
         let (text, ready) = of_contract(&object, 100);
         assert!(!ready, "{text}");
-        assert!(text.contains("kubectl get deployment -A"), "{text}");
+        assert!(text.ends_with("covenant status sctr/web --namespace shop --wait 1m\n"), "{text}");
     }
 
     #[test]

@@ -3,20 +3,12 @@
 use serde_json::Value;
 
 use super::lost_database::{loss, way_out};
-use super::report::Report;
-use crate::api::stored_phrases::DROP_UNFINISHED;
-use crate::cli::json::conditions;
 use crate::cli::view::DatabaseView;
 use crate::format::shell::quote;
 
 pub(super) const CAVEAT: &str = "its drop is unfinished";
 
-/// Whether the controller reports that it gives the Database to no Tenant. Older controllers ignore the mark.
-pub(crate) fn is_reported(database: &Value) -> bool {
-    conditions(database).iter().any(|condition| condition.message.contains(DROP_UNFINISHED))
-}
-
-/// Says who can get the data.
+/// Says who can get the data. `is_reported` says whether the controller has seen the mark; those before 0.1.2 ignore it.
 pub(crate) const fn state(is_reported: bool) -> &'static str {
     if is_reported {
         "The drop is unfinished, and no Tenant can bind the Database"
@@ -37,15 +29,11 @@ pub(crate) fn ways_on(name: &str, database: &Value) -> [String; 2] {
     [format!("To cancel the drop, and offer the data to any Tenant: covenant reopen pgdb/{quoted}"), finish]
 }
 
-pub(super) fn add_to(report: &mut Report, database: &Value) {
-    let view = DatabaseView::of(database);
+pub(super) fn notes(database: &DatabaseView<'_>) -> Vec<String> {
     // A hand-back removes `spec.tenantRef` for a moment, and an old mark does not stop it.
-    if !view.is_marked_for_drop || view.metadata.is_deleting || view.wants_hand_back {
-        return;
+    if !database.is_marked_for_drop || database.metadata.is_deleting || database.wants_hand_back {
+        return Vec::new();
     }
-
-    let [cancel, finish] = ways_on(&report.name, database);
-    report.notes.push(format!("Note: {}. {cancel}.", state(is_reported(database))));
-    report.notes.push(format!("Note: {finish}."));
-    report.caveat = Some(CAVEAT);
+    let [cancel, finish] = ways_on(&database.target.name, database.object);
+    vec![format!("{}. {cancel}", state(database.reports_closure())), finish]
 }

@@ -4,37 +4,57 @@
 use std::ops::ControlFlow::{self, Break, Continue};
 use std::time::{Duration, Instant};
 
+use jiff::Timestamp;
 use serde_json::Value;
 
+use super::events::age;
+use super::related::Related;
 use super::requests::{Reading, Tracker};
 use super::restarts::lacks_taken_key;
-use super::subject::Subject;
+use super::subject::{Subject, Subjects};
 use super::{controller, freshness, grants, listed};
 use crate::api::Kind;
-use crate::api::conditions::{ConditionStatus, PodsCondition, TenantReason};
+use crate::api::conditions::{Condition, ConditionStatus, PodsCondition, TenantReason};
 use crate::api::names::TENANT_UID_LABEL;
-use crate::api::secret_contract::EffectiveContract;
 use crate::api::secret_contract::effective::EffectiveWorkload;
+use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
 use crate::cli::exit::{Code, Failure, tell};
-use crate::cli::json::{conditions, namespace_of};
+use crate::cli::json::namespace_of;
 use crate::cli::server::Server;
-use crate::cli::view::{DatabaseView, TenantView};
+use crate::cli::view::{DatabaseView, TenantView, status_of};
+use crate::process::clock::now;
 use crate::rules::facts::{Lookup, ReadFailure};
 
 const PAUSE: Duration = Duration::from_secs(1);
 const UNREPORTED: &str =
     "does not show the requests on its Database; ask a cluster administrator to upgrade the controller";
 
-/// Polls until nothing is pending or the timeout expires. Returns the last objects read, and whether the wait succeeded.
+/// What the command waits for, and until when, if that is known.
+#[derive(Debug, PartialEq, Eq)]
+struct Awaited(String, Option<Timestamp>);
+
+impl From<String> for Awaited {
+    fn from(what: String) -> Self {
+        Self(what, None)
+    }
+}
+
+impl Awaited {
+    fn text(&self) -> String {
+        self.1.map_or_else(|| self.0.clone(), |time| format!("{} in {}", self.0, age(now(), time)))
+    }
+}
+
+/// Polls until nothing is pending or the timeout expires. Returns the last objects read, and why the wait has failed.
 pub(super) fn wait(
     server: &Server,
     limit: Duration,
-    read: impl Fn() -> Result<(Vec<Subject>, bool), Failure>,
-) -> Result<(Vec<Subject>, bool), Failure> {
+    read: impl Fn() -> Result<Subjects, Failure>,
+) -> Result<Subjects, Failure> {
     let begun = Instant::now();
     // An error in the first read is fatal, because it usually means a wrong name or a missing permission. Later errors are
     // retried.
-    let (mut subjects, true) = read()? else {
+    let (mut subjects, None) = read()? else {
         return Err(Failure::new(
             "not all objects can be read",
             "name the objects to wait for, as in sctr/web",
@@ -44,11 +64,17 @@ pub(super) fn wait(
     listed::check_permissions(server, &contracts(&subjects))?;
 
     let mut requests = Tracker::default();
-    let mut announced = String::new();
+    let mut announced = None;
+    let give_up = |subjects, why: String| {
+        tell(&why);
+        Ok((subjects, Some(why)))
+    };
     loop {
         if !subjects.iter().any(|subject| subject.counts) {
-            tell("there is nothing to wait for; check the namespace, and apply the objects first");
-            return Ok((subjects, false));
+            return give_up(
+                subjects,
+                "there is nothing to wait for; check the namespace, and apply the objects first".to_owned(),
+            );
         }
 
         // Check for a pending password change first, and only then let `awaited` check the Secrets. In the opposite order, a
@@ -56,31 +82,27 @@ pub(super) fn wait(
         let password = match awaited_password(server, &subjects, &mut requests) {
             Ok(Continue(password)) => password,
             Ok(Break(failure)) if failure.code() == Code::Unusable => return Err(failure),
-            Ok(Break(failure)) => {
-                tell(failure);
-                return Ok((subjects, false));
-            }
+            Ok(Break(failure)) => return give_up(subjects, failure.to_string()),
             Err(failure) => Some(format!("cannot tell whether a rotation is pending: {failure}")),
         };
-        let Some(awaited) = awaited(server, &subjects, password)? else { return Ok((subjects, true)) };
+        let Some(awaited) = awaited(server, &subjects, password)? else { return Ok((subjects, None)) };
 
-        if awaited != announced && !limit.is_zero() {
-            tell(format!("waiting: {awaited}"));
-            announced.clone_from(&awaited);
+        if announced.as_ref() != Some(&awaited) && !limit.is_zero() {
+            tell(format!("waiting: {}", awaited.text()));
         }
         if begun.elapsed() >= limit {
-            tell(format!("timed out: {awaited}"));
-            return Ok((subjects, false));
+            return give_up(subjects, format!("timed out: {}", awaited.text()));
         }
+        announced = Some(awaited);
 
         std::thread::sleep(PAUSE);
         match read() {
-            Ok((newer, true)) => subjects = newer,
+            Ok((newer, None)) => subjects = newer,
             Ok(_) => {}
             Err(failure) => {
                 if let Some(deleted) = subjects.iter().position(|subject| is_gone(server, subject)) {
-                    tell(format!("{} was deleted during the wait", subjects.remove(deleted).report.title()));
-                    return Ok((subjects, false));
+                    let title = subjects.remove(deleted).report.title();
+                    return give_up(subjects, format!("{title} was deleted during the wait"));
                 }
                 if begun.elapsed() >= limit {
                     return Err(failure);
@@ -105,16 +127,16 @@ fn awaited(
     server: &Server,
     subjects: &[Subject],
     password: Option<String>,
-) -> Result<Option<String>, Failure> {
+) -> Result<Option<Awaited>, Failure> {
     if controller::outage(server).is_some() {
-        return Ok(Some("no controller is running".to_owned()));
+        return Ok(Some("no controller is running".to_owned().into()));
     }
 
-    let in_status = subjects
-        .iter()
-        .filter(|subject| subject.counts)
-        .find_map(|subject| awaited_in_status(subject).or_else(|| grants::awaited(subject)));
-    if let Some(awaited) = in_status.or(password) {
+    let in_status = subjects.iter().filter(|subject| subject.counts).find_map(|subject| {
+        awaited_in_status(subject)
+            .or_else(|| grants::awaited(&TenantView::of(&subject.object)).map(Awaited::from))
+    });
+    if let Some(awaited) = in_status.or(password.map(Awaited::from)) {
         return Ok(Some(awaited));
     }
 
@@ -123,13 +145,15 @@ fn awaited(
     for (contract, verdict) in contracts.iter().zip(freshness::check(server, &contracts)) {
         match if verdict == Ok(None) { round.awaited(&contract.object) } else { verdict } {
             Ok(None) => {}
-            Ok(awaited) => return Ok(awaited),
+            Ok(Some(awaited)) => return Ok(Some(awaited.into())),
             Err(failure) => {
                 if failure == ReadFailure::Status(403) {
                     listed::check_permissions(server, &contracts)?;
                 }
                 let title = contract.report.title();
-                return Ok(Some(format!("the Secret or the Pods of {title} cannot be read: {failure}")));
+                return Ok(Some(
+                    format!("the Secret or the Pods of {title} cannot be read: {failure}").into(),
+                ));
             }
         }
     }
@@ -141,24 +165,33 @@ fn awaited(
 }
 
 /// Describes what the command is still waiting for, based only on the object's own status.
-fn awaited_in_status(Subject { object, report, .. }: &Subject) -> Option<String> {
+fn awaited_in_status(Subject { object, report, .. }: &Subject) -> Option<Awaited> {
     let title = report.title();
-    let conditions = conditions(object);
-    let pods = conditions.iter().find(|condition| condition.type_ == PodsCondition::PodsCurrent.as_str());
+    let SecretContractStatus { conditions, workloads, .. } = status_of(object);
+    let pods = Condition::find(&conditions, PodsCondition::PodsCurrent.as_str());
 
-    if report.is_deleted && !report.is_ready() {
-        Some(format!("{title} is being deleted"))
+    let what = if report.is_deleted && !report.is_ready() {
+        format!("{title} is being deleted")
     } else if !report.is_ready() {
         let reason = if report.is_outdated { None } else { report.reason.as_deref() };
-        Some(format!("{title} is not Ready ({})", reason.map_or("not evaluated yet", in_plain_words)))
+        format!("{title} is not Ready ({})", reason.map_or("not evaluated yet", in_plain_words))
     } else if pods.map_or_else(|| names_restartable(object), |pods| pods.status != ConditionStatus::True) {
-        Some(format!("PodsCurrent of {title} is not True"))
+        let Some(workload) = workloads.iter().find(|it| pods.is_some_and(|pods| pods.reason == it.reason))
+        else {
+            return Some(format!("the Pods of {title} are not known to be current").into());
+        };
+        let name = format!("{} {}/{}", workload.kind, namespace_of(object), workload.name);
+        let what = workload
+            .waiting_until
+            .map_or(format!("{name}: {}", workload.message), |_| format!("{name} restarts"));
+        return Some(Awaited(what, workload.waiting_until));
     } else if lacks_taken_key(object) {
         // Keep waiting: a Pod that needs a missing key cannot start, and PodsCurrent does not report such Pods.
-        Some(format!("a workload of {title} needs a key that the Secret lacks"))
+        format!("a workload of {title} needs a key that the Secret lacks")
     } else {
-        None
-    }
+        return None;
+    };
+    Some(what.into())
 }
 
 /// Replaces the reasons that every new Tenant passes through, because they do not say what is awaited.
@@ -208,16 +241,19 @@ fn awaited_password(
         tenants.extend(listed.into_iter().filter(delivers));
     }
 
+    let mut related = Related::default();
+    related.add(server, tenants.iter().filter_map(|it| TenantView::of(it).database_target()).collect());
+
     let mut undelivered = None;
     for tenant in &tenants {
         readings.push(Reading::of_tenant(tenant));
         let tenant = TenantView::of(tenant);
-        let Some(name) = tenant.recorded_database() else { continue };
+        let Some(target) = tenant.database_target() else { continue };
         // The Database itself also shows a request that the controller has not seen yet.
-        let database = if_visible(server.get(Kind::PostgreSQLDatabase, None, name))?;
-        readings.extend(database.as_ref().map(Reading::of_database));
+        let database = if_visible(related.get(Some(target)))?;
+        readings.extend(database.map(Reading::of_database));
 
-        let read = database.map(|it| DatabaseView::of(&it).undelivered_requests(&tenant.status));
+        let read = database.map(|it| DatabaseView::of(it).undelivered_requests(&tenant.status));
         undelivered = match read.or(tenant.parsed.status.database_requests) {
             Some(requests) if requests.is_empty() => continue,
             Some(_) => Some(format!("the new password for {} is not delivered", tenant.target)),
@@ -231,8 +267,8 @@ fn awaited_password(
 /// Whether Covenant delivers the Secret of `contract` to a Tenant. Only then does the wait need to list Tenants.
 fn has_tenants_secret(server: &Server, contract: &Subject) -> Result<bool, ReadFailure> {
     let Some(name) = EffectiveContract::of_object(&contract.object).secret_name else { return Ok(false) };
-    match server.secret_has_label(namespace_of(&contract.object), name, TENANT_UID_LABEL) {
-        Lookup::Found(has_label) => Ok(has_label),
+    match server.secret_metadata(namespace_of(&contract.object), name) {
+        Lookup::Found(metadata) => Ok(metadata.labels.contains_key(TENANT_UID_LABEL)),
         Lookup::Failed(failure) => Err(failure),
         // The wait does not succeed with a Secret that is missing or forbidden.
         _ => Ok(false),
@@ -277,11 +313,12 @@ mod tests {
             [("BindingComplete", "its database is being created or checked"), ("Conflict", "Conflict")]
         {
             let ready = json!({"type": "Ready", "status": "False", "reason": reason});
-            let tenant = json!({"metadata": {"name": "shop"}, "status": {"conditions": [ready]}});
+            let tenant =
+                json!({"metadata": {"namespace": "a", "name": "shop"}, "status": {"conditions": [ready]}});
 
             let awaited = awaited_in_status(&Subject::new(Kind::PostgreSQLTenant, tenant));
 
-            assert_eq!(awaited, Some(format!("PostgreSQLTenant shop is not Ready ({expected})")));
+            assert_eq!(awaited, Some(format!("PostgreSQLTenant a/shop is not Ready ({expected})").into()));
         }
     }
 }

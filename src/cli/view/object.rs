@@ -5,6 +5,7 @@
 
 use std::ops::Deref;
 
+use jiff::Timestamp;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
@@ -53,6 +54,10 @@ impl<'a> TenantView<'a> {
         let target = Target::of(Kind::PostgreSQLTenant, object);
         Self { object, target, parsed: Tenant::new(object, status), may_hide_work }
     }
+
+    pub(crate) fn database_target(&self) -> Option<Target> {
+        Some(Target::new(Kind::PostgreSQLDatabase, "", self.recorded_database()?))
+    }
 }
 
 impl<'a> DatabaseView<'a> {
@@ -64,6 +69,10 @@ impl<'a> DatabaseView<'a> {
 
     pub(crate) fn instance_target(&self) -> Target {
         Target::new(Kind::PostgreSQLInstance, "", &self.instance)
+    }
+
+    pub(crate) fn password_time(&self) -> Option<Timestamp> {
+        self.status.password_time.as_ref()?.parse().ok()
     }
 
     /// The Tenant in `spec.tenantRef`. It may be gone.

@@ -167,7 +167,7 @@ mod nightly {
         // Another role holds the Database, also once its next Tenant is bound.
         world.sql("postgres", "CREATE ROLE friend; GRANT CONNECT ON DATABASE shop TO friend");
         lab.start_command(&format!("covenant reopen pgdb/{database}"));
-        world.until_message(DATABASE, &database, "other roles can connect. Ask");
+        world.until_message(DATABASE, &database, "can still connect to");
         let mut spec = claim(&database);
         spec["delivery"] = json!({"database": "orders"});
         let next = json!({"namespace": lab.namespace, "name": "next", "uid": uid(&lab.create(TENANT, "next", &spec))});

@@ -4,6 +4,7 @@
 mod contract_author;
 mod database;
 mod required_keys;
+mod rotation_policy;
 mod tenant_delivery;
 mod tenant_grants;
 mod use_policy;

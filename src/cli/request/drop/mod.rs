@@ -19,7 +19,7 @@ use super::plan::drop::checks::{check_deletion, check_surroundings, is_being_rel
 use super::plan::drop::steps::Agreement;
 use super::plan::drop::{outcome, question};
 use super::wait::{PAUSE, say};
-use crate::cli::exit::{Code, Failure, tell};
+use crate::cli::exit::{Code, Failure, tell_steps};
 use crate::cli::read_errors::unreadable;
 use crate::cli::server::{Server, failed_read};
 use crate::cli::status::controller::outage;
@@ -38,7 +38,7 @@ pub(super) fn run(server: &Server, target: &Target, flags: &CommonFlags) -> Resu
     let events = events.map_err(|failure| unreadable_events(target, failure))?;
     let Some(stored) = found else {
         // An earlier run may have deleted it. That comes first, so that no duplicate is suggested in its place.
-        let uid = outcome::latest_uid(&events).ok_or_else(|| api::missing(server, "drop", target))?;
+        let uid = outcome::latest_uid(&events).ok_or_else(|| api::missing(server, target))?;
         return server.wait(verdict::report(client, target, uid));
     };
 
@@ -112,7 +112,7 @@ fn check_and_ask(
     if flags.dry_run {
         say(&effect)?;
     } else if !flags.yes {
-        tell(effect);
+        tell_steps(effect);
         confirm()?;
     }
     Ok(Some(agreement))

@@ -6,7 +6,7 @@ use kube::Client;
 
 use super::pace::Pace;
 use crate::api::texts::STOP_A_DROP;
-use crate::cli::exit::{Code, Failure, tell};
+use crate::cli::exit::{Code, Failure, tell_steps};
 use crate::cli::request::api;
 use crate::cli::request::plan::drop::outcome::{Evidence, evidence};
 use crate::cli::request::plan::drop::steps::deletion_progress;
@@ -30,7 +30,7 @@ pub(super) async fn follow(
         Err(cause) => Err(cause),
     };
     verdict.unwrap_or_else(|cause| {
-        tell(format!("stopped waiting for the drop of {target}: {cause}"));
+        tell_steps(format!("stopped waiting for the drop of {target}: {cause}"));
         Err(Failure::stopped(format!(
             "Its deletion was accepted, and Covenant completes the drop when it can; {STOP_A_DROP}. To wait for the \
              result: {}",

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::pace::Pace;
 use crate::api::names::DROP_REQUESTED_ANNOTATION;
 use crate::api::postgresql_database::effective::ReclaimPolicy;
-use crate::cli::exit::{Failure, tell};
+use crate::cli::exit::{Failure, tell_steps};
 use crate::cli::json::{is_deleting, resource_version, uid};
 use crate::cli::request::api::{self, DryRun};
 use crate::cli::request::plan::drop::checks::check_surroundings;
@@ -236,7 +236,10 @@ impl<'a> Writer<'a> {
         }
 
         if let Err(error) = restored {
-            tell(format!("warning: the former policy of {} could not be put back: {error}", self.target));
+            tell_steps(format!(
+                "warning: the former policy of {} could not be put back: {error}",
+                self.target
+            ));
         }
         Err(self.failure(cause, &self.describe(read)))
     }
@@ -278,7 +281,7 @@ impl<'a> Writer<'a> {
 
     fn failure(&self, cause: &str, state: &str) -> Failure {
         // The cause can end in a command, so it gets a line of its own.
-        tell(format!("the drop of {} has stopped: {cause}", self.target));
+        tell_steps(format!("the drop of {} has stopped: {cause}", self.target));
         Failure::stopped(state)
     }
 }

@@ -59,6 +59,7 @@ impl Progress {
         match DatabaseReason::from_word(&ready.reason) {
             // Released is what the request is about to change, and a credential store may come back.
             Some(DatabaseReason::Released | DatabaseReason::CredentialStoreFailed) => self,
+            Some(DatabaseReason::FormerAccessRemains) => Self::Blocked(format!("is held: {}", ready.message)),
             Some(reason) if reason.health() == Health::Degraded => {
                 Self::Blocked(with_cause("needs help from the platform team", Some(ready)))
             }

@@ -7,20 +7,22 @@ use super::advice::{self, Problem, Remedy};
 use super::alarm::Alarm;
 use super::commands::command;
 use super::details::Details;
-use super::revocation;
+use super::drop_warnings::{self, DropWarning};
+use super::related::Related;
+use super::{notes, revocation};
 use crate::api::conditions::{
     Condition, ConditionStatus, ContractCondition, ContractReason, DatabaseCondition, DatabaseReason,
     InstanceReason, PodsCondition, READY, TenantReason, WorkloadFindingReason,
 };
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus, WorkloadFinding};
-use crate::api::stored_phrases::has_drop_warning;
+use crate::api::stored_phrases::without_drop_warning;
 use crate::api::{Kind, raw};
 use crate::cli::json::{conditions, generation, is_deleting, name_of};
-use crate::cli::view::{DatabaseView, TenantView, status_of};
+use crate::cli::view::{DatabaseView, Target, TenantView, status_of};
 use crate::cli::words;
-use crate::rules::finding::Finding;
+use crate::objects::REVOKED;
+use crate::rules::commands::spec_errors;
 use crate::rules::secret_contract::state::{counts, has_note, message_of_findings};
-use crate::rules::{Installation, shape, spec_of};
 
 /// The maximum number of errors to list under one condition.
 const SHOWN: usize = 20;
@@ -56,7 +58,8 @@ pub(super) struct Report {
     pub(super) is_outdated: bool,
     #[serde(skip)]
     pub(super) is_deleted: bool,
-    /// The alarms about access. Those about a drop follow from `problems`, which are corrected later.
+    #[serde(skip)]
+    pub(super) target: Target,
     #[serde(skip)]
     pub(super) alarms: Vec<Alarm>,
     /// What the first line of a Ready object says about a note that needs attention.
@@ -65,17 +68,40 @@ pub(super) struct Report {
 }
 
 impl Report {
-    /// Builds the report from an object's status.
+    /// Builds the report from the object alone.
     pub(super) fn of(kind: Kind, object: &Value) -> Self {
+        Self::new(kind, object, false, &Related::default())
+    }
+
+    /// A Database has its details in a list too, and any other object only if it `is_named`.
+    pub(super) fn new(kind: Kind, object: &Value, is_named: bool, related: &Related) -> Self {
         let conditions = conditions(object);
         let ready = Condition::find(&conditions, READY);
         let stored = ready.map_or(ConditionStatus::Unknown, |ready| ready.status);
         let is_outdated = ready.is_some_and(|ready| generation(object) > ready.observed_generation);
+        let mut readiness = if is_outdated { ConditionStatus::Unknown } else { stored };
 
         let mut problems = ready.map_or_else(Vec::new, |ready| problems(kind, object, &conditions, ready));
-        let is_warned = ready.is_some_and(|ready| has_drop_warning(&ready.message));
-        if (ready.is_none() || is_outdated) && !is_warned {
-            problems = advice::unreported_drop(kind, object).into_iter().chain(problems).collect();
+        let mut alarms = Alarm::of_status(kind, object);
+        match (
+            drop_warnings::of(kind, object, ready.is_some() && !is_outdated, related),
+            problems.first_mut(),
+        ) {
+            (Some(DropWarning::Reported), _) => alarms.push(Alarm::Drop),
+            (Some(DropWarning::Outdated), Some(problem)) => {
+                problem.faults =
+                    problem.faults.iter().map(|fault| without_drop_warning(fault).to_owned()).collect();
+                // The remedy was to stop the drop.
+                problem.remedy = None;
+            }
+            (Some(DropWarning::Unreported(alarm, problem)), _) => {
+                problems.insert(0, problem);
+                alarms.push(alarm);
+                if readiness == ConditionStatus::True {
+                    readiness = ConditionStatus::Unknown;
+                }
+            }
+            _ => {}
         }
         // If the object is being deleted, report which finalizer it waits for. Usually an up-to-date Ready condition already
         // explains the delay, so this is needed only if Ready is missing, outdated or has the reason Releasing.
@@ -83,46 +109,41 @@ impl Report {
             problems.extend(advice::waiting_deletion(object));
         }
 
-        let mut report = Self {
+        let (remarks, caveat) = notes::of(kind, object, related);
+        let mut notes = [stored_notes(&conditions), remarks].concat();
+        for warning in revocation::unreported(kind, object, readiness == ConditionStatus::True, related) {
+            alarms.push(Alarm::NotRevoked);
+            notes.push(format!("Note: {warning}"));
+            problems.push(revocation::problem(warning));
+        }
+
+        Self {
             kind: kind.as_str(),
             namespace: raw::text(object.get("metadata"), "namespace").map(str::to_owned),
             name: name_of(object).to_owned(),
-            ready: if is_outdated { ConditionStatus::Unknown } else { stored },
+            ready: readiness,
             reason: ready.map(|ready| ready.reason.clone()),
             phase: raw::text(object.get("status"), "phase").map(str::to_owned),
-            details: (kind == Kind::PostgreSQLDatabase)
-                .then(|| Details::of_database(&DatabaseView::of(object))),
+            details: Details::of(kind, object, is_named, related),
             problems,
-            notes: notes(&conditions),
+            notes,
             stored,
             is_outdated,
             is_deleted: is_deleting(object),
-            alarms: Alarm::of_status(kind, object),
-            caveat: None,
-        };
-
-        if let Some(warning) = revocation::unreported(kind, object) {
-            report.warn_of_revocation(warning);
+            target: Target::of(kind, object),
+            alarms,
+            caveat,
         }
-        report
-    }
-
-    /// Reports a revocation that the object's conditions do not show.
-    pub(super) fn warn_of_revocation(&mut self, warning: String) {
-        self.alarms.push(Alarm::NotRevoked);
-        self.notes.push(format!("Note: {warning}"));
-        self.problems.push(revocation::problem(warning));
     }
 
     /// The worst thing about the object that matters more than whether it is Ready.
     pub(super) fn alarm(&self) -> Option<Alarm> {
-        self.problems.iter().filter_map(Alarm::of_drop).chain(self.alarms.iter().copied()).min()
+        self.alarms.iter().copied().min()
     }
 
     /// Formats the object's kind, namespace and name, as in `SecretContract shop/web`.
     pub(super) fn title(&self) -> String {
-        let place = self.namespace.as_ref().map_or_else(String::new, |namespace| format!("{namespace}/"));
-        format!("{} {place}{}", self.kind, self.name)
+        self.target.to_string()
     }
 
     /// Whether the object is Ready and the report has nothing else to say.
@@ -140,7 +161,7 @@ impl Report {
 }
 
 /// The messages of the True conditions that have a note, and the warning of LoginMaySurvive if Ready does not repeat it.
-fn notes(conditions: &[Condition]) -> Vec<String> {
+fn stored_notes(conditions: &[Condition]) -> Vec<String> {
     // Ready repeats as much of this condition as the reader needs.
     let others = conditions.iter().filter(|it| it.type_ != DatabaseCondition::OtherRolesCanConnect.as_str());
     let mut notes: Vec<String> = others
@@ -166,7 +187,7 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
             status: condition.status,
             reason: condition.reason.clone(),
             counts_for_ready,
-            faults: error_lines(kind, object, condition, &status),
+            faults: error_lines(condition, &status),
             remedy: remedy(kind, object, condition, &status),
         });
     }
@@ -193,15 +214,11 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
 }
 
 /// Returns one line for each error behind `condition`, or its whole message if the errors cannot be told apart.
-fn error_lines(
-    kind: Kind,
-    object: &Value,
-    condition: &Condition,
-    status: &SecretContractStatus,
-) -> Vec<String> {
-    listed(condition, status)
-        .or_else(|| of_spec(kind, object, &condition.message))
-        .unwrap_or_else(|| vec![condition.message.clone()])
+fn error_lines(condition: &Condition, status: &SecretContractStatus) -> Vec<String> {
+    if matches!(condition.reason.as_str(), "InvalidSpec" | "NotSupported") {
+        return spec_errors(&condition.message).into_iter().map(str::to_owned).collect();
+    }
+    listed(condition, status).unwrap_or_else(|| vec![condition.message.clone()])
 }
 
 /// Returns what the user should do about `condition`, or `None` if there is no step to suggest.
@@ -219,8 +236,8 @@ fn remedy(
         let is_in_messages = lists_findings(condition, status) || message_has_remedy(&condition.reason);
         return Some(Remedy { step, command: command(&condition.reason, object), is_in_messages });
     }
-    let is_step_of_message = advice::step_of_message(object, &condition.message).is_some();
-    let is_in_messages = is_step_of_message || !step_adds_to_message(kind, &condition.reason);
+    let is_in_messages =
+        advice::step_of_state(object).is_some() || !step_adds_to_message(kind, &condition.reason);
     Some(Remedy { step, command: None, is_in_messages })
 }
 
@@ -246,19 +263,26 @@ fn best_step(
         return "";
     }
 
-    if let Some(step) = advice::step_of_message(object, &condition.message) {
+    if let Some(step) = advice::step_of_state(object) {
         return step;
     }
     let is_refused = condition.reason == TenantReason::CredentialRefused.as_str();
     if is_refused && TenantView::of(object).status.imported {
         return "give the message to the platform team; Covenant never changes the password of an imported database";
     }
+    let is_released = condition.reason == DatabaseReason::Released.as_str();
+    if is_released && DatabaseView::of(object).status.former_password.as_deref() == Some(REVOKED) {
+        return "to give the database to a new Tenant of the same name, use covenant hand-back; for any other Tenant, use \
+                covenant reopen (both need the RBAC verb reopen)";
+    }
     next_step(kind, &condition.reason)
 }
 
-/// Whether the report lists the workload findings in place of the message of `condition`. Each has its own remedy.
+/// Whether `condition` is about the workload findings. Each has its own remedy.
 fn lists_findings(condition: &Condition, status: &SecretContractStatus) -> bool {
-    condition.reason == ContractReason::ReferenceMissing.as_str() && listed(condition, status).is_some()
+    condition.reason == ContractReason::ReferenceMissing.as_str()
+        && condition.type_ != READY
+        && !status.workload_findings.is_empty()
 }
 
 /// Looks up the remedy that is defined for `reason`.
@@ -361,18 +385,6 @@ fn failing<'a>(
         selected.push((ready, true));
     }
     selected
-}
-
-/// Returns the separate spec errors that `message` lists, or `None` if it is not such a list.
-///
-/// Splitting `message` at `; ` would not work, because an error can itself contain `; `. So this validates the spec again to
-/// get the errors.
-fn of_spec(kind: Kind, object: &Value, message: &str) -> Option<Vec<String>> {
-    let findings = shape(kind, &spec_of(object), &Installation::default());
-    let faults: Vec<String> = findings.errors().map(Finding::line).collect();
-    let all = faults.join("; ");
-    let lists_all = message == all || message == all + ".";
-    if faults.len() > 1 && lists_all { Some(faults) } else { None }
 }
 
 /// Returns one line for each error behind a contract's condition. The lines come from status fields such as `missingKeys`.

@@ -170,7 +170,8 @@ fn advice_about_the_controller_assumes_no_namespace() {
 
     let deployment = include_str!("../../../../manifests/controller/deployment.yaml");
     let (metadata, _) = deployment.split_once("\nspec:").unwrap();
-    for remedy in [of_log, &advice::check_controller()] {
+    let deleted = serde_json::json!({"metadata": {"deletionTimestamp": "then", "finalizers": [crate::api::names::TENANT_FINALIZER]}});
+    for remedy in [of_log, &advice::waiting_deletion(&deleted).unwrap().remedy.unwrap()] {
         let selector =
             remedy.command.as_ref().unwrap().strip_prefix("kubectl get deployment -A -l ").unwrap();
         assert!(selector.split(',').all(|label| metadata.contains(&label.replace('=', ": "))), "{selector}");

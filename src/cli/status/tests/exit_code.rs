@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::objects::{NOT_REVOKED, contract, tenant};
 use crate::api::conditions::PodsReason;
-use crate::cli::status::exit_code::fails;
+use crate::cli::status::summary::{self, fails};
 
 #[test]
 fn a_restart_fails_the_command_only_if_it_has_stopped() {
@@ -23,4 +23,17 @@ fn an_unfinished_revocation_fails_the_command() {
     assert!(!fails(&tenant().subject()));
     assert!(fails(&tenant().asking("1").subject()));
     assert!(fails(&tenant().revoking("RevocationPending", NOT_REVOKED).subject()));
+}
+
+#[test]
+fn the_last_line_names_each_cause() {
+    let blocked =
+        json!([{"reason": "RestartBlocked"}, {"reason": "RestartBlocked"}, {"reason": "RestartPending"}]);
+    let rotating = tenant().with("RotationComplete", "False", "RotationBlocked", "It waits.");
+    let objects = [contract().set("status", "workloads", blocked), rotating, tenant().asking("1")];
+
+    assert_eq!(
+        summary::line(&objects.map(|object| object.subject()), &["timed out".to_owned()]),
+        "3 objects: all Ready; 1 object with an unfinished revocation, 2 restarts blocked, 1 rotation blocked; timed out"
+    );
 }

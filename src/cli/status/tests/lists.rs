@@ -61,14 +61,15 @@ fn list(objects: &[Object], events: Option<&[Value]>) -> String {
 }
 
 #[test]
-fn a_list_opens_with_the_emergency_and_gives_a_shared_cause_once() {
+fn a_list_ends_with_the_emergency_and_gives_a_shared_cause_once() {
     let events = [
         event("db-blog", 1, "Normal", "Bound", "It is bound."),
         event("news", 2, "Warning", "InstanceNotReady", OUTAGE),
         event("db-cart", 3, "Warning", "ChangeUnconfirmed", "No standby has confirmed the new password."),
     ];
     let text = list(&bad_day(), Some(&events));
-    assert!(text.starts_with("PostgreSQLTenant shop/orders: its revocation is not done"), "{text}");
+    let last = text.rsplit("\n\n").next().unwrap();
+    assert!(last.starts_with("PostgreSQLTenant shop/orders: its revocation is not done"), "{text}");
     assert_eq!(text.matches("refuses the connection").count(), 1, "{text}");
     let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join(SNAPSHOT);
     if std::env::var_os("COVENANT_UPDATE").is_some() {
@@ -96,15 +97,14 @@ fn an_object_is_referred_only_to_its_own_instance() {
 }
 
 #[test]
-fn a_list_without_an_alarm_ends_with_its_lost_database() {
-    let ending = |objects: &[Object]| list(objects, None).lines().rev().nth(1).unwrap().to_owned();
-    let lost = |kind| ready(kind, "polls").failing("DatabaseLost", "The database no longer exists.");
-    let headline = "PostgreSQLTenant shop/polls is not Ready: DatabaseLost";
+fn a_note_is_given_once() {
+    let noted =
+        |object: Object| object.with("KeysValid", "True", "RulesSatisfied", "Fine. Note: it expires.");
+    let objects =
+        [ready(SecretContract, "api"), ready(SecretContract, "web").failing("SecretNotFound", "None.")];
 
-    assert_eq!(ending(&[waiting("a"), lost(PostgreSQLTenant)]), format!("Most urgent: {headline}"));
-    assert_eq!(
-        ending(&[lost(PostgreSQLDatabase), lost(PostgreSQLTenant)]),
-        format!("Most urgent, with 1 more above: {headline}")
-    );
-    assert_eq!(ending(&["a", "b"].map(waiting)), "");
+    let text = list(&objects.map(noted), Some(&[]));
+
+    assert_eq!(text.matches("it expires").count(), 1, "{text}");
+    assert!(text.ends_with("  The same note as for SecretContract shop/api\n"), "{text}");
 }

@@ -1,6 +1,7 @@
 //! Tests of the arguments, and of the whole output for stored objects.
 
 mod exit_code;
+mod facts;
 mod first_lines;
 mod lists;
 mod objects;

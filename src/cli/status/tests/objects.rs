@@ -6,8 +6,8 @@ use crate::api::Kind;
 use crate::api::names::REVOKE_ANNOTATION;
 use crate::cli::layout::Style;
 use crate::cli::status::events::Events;
+use crate::cli::status::list;
 use crate::cli::status::subject::Subject;
-use crate::cli::status::{grants, list};
 
 pub(super) const OUTAGE: &str =
     "The server at db.example.com:5432 refuses the connection. Check that it runs.";
@@ -92,8 +92,7 @@ impl Object {
 }
 
 pub(super) fn output(mut subjects: Vec<Subject>, events: Option<&[Value]>) -> String {
-    grants::add(&mut subjects);
-    let read = |_| Events(events.map(<[Value]>::to_vec).ok_or_else(|| "not shown".to_owned()));
+    let read = |_| Events::new(events.map(<[Value]>::to_vec).ok_or_else(|| "not shown".to_owned()));
     list::text(
         &mut subjects,
         read,

@@ -122,24 +122,6 @@ fn an_earlier_recovery_or_an_outdated_status_proves_nothing() {
 }
 
 #[test]
-fn a_replaced_reason_keeps_its_warning_of_a_password() {
-    let object = database().failing("ConflictOnDelete", "It may be another one.");
-    for (message, warning) in [
-        (
-            format!("{DROP_PENDING} The drop is waiting; the password may still work. To cancel: {ADVICE}"),
-            "the password may still work.",
-        ),
-        (format!("It is down. Run: {ADVICE} Note: {NOT_REVOKED}"), NOT_REVOKED),
-        (format!("Take it over; the password stays valid: {ADVICE}"), "the password stays valid."),
-    ] {
-        for text in outputs(&object, "ServerUnreachable", &message) {
-            let unwrapped = text.replace("\n      ", " ");
-            assert!(unwrapped.contains(&format!("ServerUnreachable, 50m ago: {warning}\n")), "{text}");
-        }
-    }
-}
-
-#[test]
 fn a_blocked_drop_has_its_warning_once_and_twice_for_programs() {
     let [blocked, started, renamed] =
         ["It is blocked.", "It has started.", "It was renamed."].map(|text| format!("{DROP_PENDING} {text}"));

@@ -5,7 +5,6 @@ use serde_json::json;
 use super::objects::{Object, database, output};
 use crate::api::names::{DROP_REQUESTED_ANNOTATION, HAND_BACK_ANNOTATION};
 use crate::api::stored_phrases::DROP_UNFINISHED;
-use crate::cli::status::unfinished_drop::add_to;
 
 fn marked(message: &str) -> Object {
     database().with("Ready", "True", "Available", message).set("spec", "tenantRef", json!(null)).set(
@@ -17,9 +16,7 @@ fn marked(message: &str) -> Object {
 
 /// The list of this one Database, on one line.
 fn listed(database: &Object) -> String {
-    let mut subject = database.subject();
-    add_to(&mut subject.report, &subject.object);
-    output(vec![subject], Some(&[])).split_whitespace().collect::<Vec<_>>().join(" ")
+    output(vec![database.subject()], Some(&[])).split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 #[test]

@@ -4,6 +4,7 @@ use jiff::Timestamp;
 
 use super::context::Context;
 use crate::api::conditions::{AccessReason, Condition, DatabaseCondition, READY};
+use crate::api::postgresql_database::access::AccessList;
 use crate::api::texts::AWAITS_LOGINS;
 use crate::controller::database::server::AccessWarning;
 use crate::rules::conditions::{Wanted, merged};
@@ -16,6 +17,8 @@ pub(crate) struct AccessFacts {
     /// Whether the check waits for the login attempts that began before the roles were disabled.
     pub(crate) awaits_logins: bool,
     pub(crate) comparison: Comparison,
+    /// Who can log in. `None` if the check has not got that far.
+    pub(crate) list: Option<AccessList>,
 }
 
 /// The result of comparing an import with the Databases that it may duplicate.

@@ -3,7 +3,7 @@
 
 use jiff::Timestamp;
 
-use super::notes::{self, Note};
+use super::notes::{self, Note, Summary};
 use super::observation::Observation;
 use super::step::{EventReason, Operation, Status, Step, StepName};
 use super::texts;
@@ -15,7 +15,7 @@ use crate::api::phases::{DatabasePhase, InstancePhase, TenantPhase};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_instance::PostgreSQLInstanceStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
-use crate::objects::{Database, Instance, Metadata, Tenant};
+use crate::objects::{Database, Instance, Metadata, Tenant, reported};
 use crate::rules::conditions::{Wanted, merged, same_ignoring_time};
 
 pub(super) const LOGIN_VERIFIED: &str = DatabaseCondition::LoginVerified.as_str();
@@ -26,6 +26,7 @@ pub(super) struct Ready<R> {
     pub(super) status: ConditionStatus,
     pub(super) reason: R,
     pub(super) message: String,
+    pub(super) qualifier: Option<DatabaseCondition>,
     pub(super) notes: Vec<Note>,
 }
 
@@ -35,15 +36,16 @@ impl<R: Copy> Ready<R> {
         Wanted { type_: READY, status: self.status, reason: word(self.reason), message: self.text() }
     }
 
-    pub(super) fn no(reason: R, message: impl Into<String>) -> Self {
-        Self { status: ConditionStatus::False, reason, message: message.into(), notes: Vec::new() }
+    pub(super) fn no(reason: R, message: impl Into<Summary>) -> Self {
+        let Summary { text, qualifier } = message.into();
+        Self { status: ConditionStatus::False, reason, message: text, qualifier, notes: Vec::new() }
     }
 
-    pub(super) fn yes(reason: R, message: impl Into<String>) -> Self {
+    pub(super) fn yes(reason: R, message: impl Into<Summary>) -> Self {
         Self { status: ConditionStatus::True, ..Self::no(reason, message) }
     }
 
-    pub(super) fn unknown(reason: R, message: impl Into<String>) -> Self {
+    pub(super) fn unknown(reason: R, message: impl Into<Summary>) -> Self {
         Self { status: ConditionStatus::Unknown, ..Self::no(reason, message) }
     }
 
@@ -122,10 +124,12 @@ impl Tenant {
     ) -> Step {
         let generation = self.metadata.generation;
         let wanted = [ready.wanted(TenantReason::as_str)].into_iter().chain(reachability_condition(server));
+        let mut conditions = merged(&fields.conditions, wanted, generation, now);
+        reported::qualify(&mut conditions, ready.qualifier, now);
         let status = PostgreSQLTenantStatus {
             observed_generation: Some(generation),
             phase: Some(phase.as_str().to_owned()),
-            conditions: merged(&fields.conditions, wanted, generation, now),
+            conditions,
             ..fields
         };
         self.write_status(step, status)
@@ -153,19 +157,17 @@ impl Database {
     ) -> Step {
         let generation = self.metadata.generation;
         let mut wanted = ready.wanted(DatabaseReason::as_str);
-        // The note about a pending password adds a full stop. That must not count as a change, because a planner that has
-        // something to write postpones its checks and retries.
-        let ended = notes::end_sentence(&wanted.message);
-        if self.message() == Some(ended.as_str()) {
-            wanted.message = ended;
-        }
+        // The note about a pending password would add the full stop, and the next plan would take that for a change.
+        wanted.message = notes::end_sentence(&wanted.message);
 
         let mut conditions = merged(&fields.conditions, [wanted], generation, now);
+        reported::qualify(&mut conditions, ready.qualifier, now);
         // Only a Released Database keeps the LoginVerified condition. For any other, Ready says whether the login works.
         conditions.retain(|condition| condition.type_ != LOGIN_VERIFIED || phase == DatabasePhase::Released);
         let status = PostgreSQLDatabaseStatus {
             observed_generation: Some(generation),
             phase: Some(phase.as_str().to_owned()),
+            admits_nobody: self.admits_nobody(),
             conditions,
             ..fields
         };

@@ -64,9 +64,12 @@ impl Session {
                     is_superuser: row.try_get("rolsuper")?,
                     power: row.try_get("power")?,
                     other_database: Lossy::optional(&row, "other_database")?,
+                    grantee: Lossy::optional(&row, "grantee")?,
                 };
                 if row.try_get("is_reached")? {
                     roles.reached.push(role);
+                } else if role.grantee.is_some() {
+                    roles.logins.push(role);
                 } else {
                     roles.admitted.push(role);
                 }

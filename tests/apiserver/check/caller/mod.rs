@@ -47,7 +47,7 @@ fn status_and_check_agree_with_the_controller() {
     let target = ["status", "--namespace", namespace, "sctr/web"];
     let unseen = covenant(admin, &target, "");
     assert_eq!(unseen.code, 1);
-    assert_contains(&unseen.out, &["has not been evaluated yet", "kubectl get deployment -A"]);
+    assert_contains(&unseen.out, &["has not been evaluated yet", " --wait 1m"]);
 
     let controller = Controller::ready_in(namespace);
     let object = ["secretcontracts", namespace, "web"];

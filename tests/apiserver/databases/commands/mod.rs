@@ -2,6 +2,7 @@
 //! What a command promises is checked right after its exit, without waiting.
 
 mod advice;
+mod audit;
 mod bad_day;
 mod cautions;
 mod drop;

@@ -63,7 +63,7 @@ fn status_describes_a_database_until_it_is_dropped() {
     admin.run(
         "revoke pgdb/shop --yes",
         2,
-        &format!("if you mean that database, run: covenant revoke pgdb/{database}"),
+        &format!("if you mean that database, write pgdb/{database} in its place"),
     );
     admin.run("revoke pgdb/shoop --yes", 2, "there is no PostgreSQLDatabase shoop");
     let refusal = team.output(&format!("-n {namespace} status pgi"));

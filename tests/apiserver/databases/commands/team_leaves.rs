@@ -76,9 +76,9 @@ fn a_team_that_leaves_keeps_no_login_and_only_its_guests_lose_access() {
         .map(|login| world.open_session(login, login["database"].as_str().unwrap(), "SELECT 1"));
 
     let steps: Vec<_> = blocks(TEAM_LEAVES).into_iter().map(|(_, text)| text).collect();
-    let [retain, guests, delete, revoke, change_password, grants, drop] = steps.try_into().unwrap();
+    let [retain, guests, delete, revoke, change_password, grants, drop, check] = steps.try_into().unwrap();
     let retain = retain.replace("TEAM=shop", &format!("TEAM={team}"));
-    let (definitions, _) = retain.split_once("for PGDB").unwrap();
+    let (definitions, _) = retain.split_once("each retain").unwrap();
     let step = |lines: &str| paste(&world, &format!("{definitions}{lines}"));
 
     paste(&world, &retain.replace(team, "misspelled")).assert_code(1);
@@ -88,7 +88,7 @@ fn a_team_that_leaves_keeps_no_login_and_only_its_guests_lose_access() {
     assert!(lab.cluster().list("pgt", team).is_empty());
     let revoked = step(&revoke);
     assert_eq!(revoked.out.matches("the old password no longer works").count(), 3, "{revoked}");
-    revoked.assert_stderr_has("imported");
+    revoked.assert_code(1).assert_stderr_has("imported").assert_prints("FAILED: old\n");
 
     // `\password` asks on the terminal, and sends this statement.
     let typed = change_password.replace("\\password orders_owner", "ALTER ROLE orders_owner PASSWORD 'new';");
@@ -124,6 +124,11 @@ fn a_team_that_leaves_keeps_no_login_and_only_its_guests_lose_access() {
 
     step(&drop.replace("NAME", &earlier)).assert_code(0);
     assert_eq!(world.databases_and_roles("earlier"), (0, 0));
+
+    let rows = step(&check).out;
+    let ages: Vec<_> =
+        rows.lines().map(|row| row.split_whitespace().step_by(4).collect::<Vec<_>>()).collect();
+    assert_eq!(ages, [["old", "unknown"], ["orders", "revoked"], ["viewer", "revoked"]], "{rows}");
 }
 
 #[test]
@@ -136,15 +141,19 @@ fn an_outdated_status_does_not_let_the_steps_delete_a_tenant_that_drops_its_data
     world.kill();
     lab.cluster().patch("pgdb", "", &database, &json!({"spec": {"reclaimPolicy": "Delete"}}));
 
-    let (_, delete) = &blocks(TEAM_LEAVES)[2];
+    let steps = blocks(TEAM_LEAVES);
+    let (definitions, delete) = (steps[0].1.split_once("each retain").unwrap().0, &steps[2].1);
     let delete = delete.replace(" wait ", " wait --timeout=1s ").replace(" delete ", " delete --wait=false ");
-    let pasted = paste(&world, &format!("TEAM={}\n{delete}", lab.namespace));
+    let pasted = paste(&world, &format!("{definitions}TEAM={}\n{delete}", lab.namespace));
 
     assert!(lab.get(TENANT, "orders")["metadata"]["deletionTimestamp"].is_null(), "{pasted}");
-    pasted.assert_stderr_has("timed out");
+    pasted.assert_code(1).assert_stderr_has("timed out");
 }
 
 mod nightly {
+    use harness::days_ago;
+    use harness::world::evidence::set_time_of_change;
+
     use super::*;
 
     #[test]
@@ -172,8 +181,22 @@ mod nightly {
             }
         }
 
-        let commands: String = blocks(AUDIT).into_iter().map(|(_, text)| text).collect();
-        let printed = paste(&world, &commands);
+        let stale = world.provision_database("stale");
+        set_time_of_change(&world, "stale", &days_ago(91));
+        world.restart_controllers();
+        world.lab.until(DATABASE, &stale, "old", |it| {
+            it["status"]["passwordTime"].as_str() < Some(&days_ago(90))
+                && it["status"]["passwordTime"].is_string()
+        });
+
+        let commands: Vec<_> = blocks(AUDIT).into_iter().map(|(_, text)| text).collect();
+        let too_old = paste(&world, &commands[1]).out;
+        assert_eq!(
+            too_old.lines().filter_map(|line| line.split(' ').next()).collect::<Vec<_>>(),
+            ["old", "stale"]
+        );
+        let printed =
+            paste(&world, &format!("{}covenant status pgdb -o json >databases.json", commands.concat()));
 
         printed.assert_prints("PASSWORD-AGE").assert_prints(&format!("{own}/orders"));
         printed.assert_stdout_lacks(world.secret("orders")["password"].as_str().unwrap());

@@ -132,7 +132,9 @@ impl Started {
     pub fn finish(self, code: i32, part: &str) {
         let (output, exit) = self.wait();
         assert_eq!(exit, Some(code));
-        assert!(output.contains(part), "no {part:?} in the output");
+        // A request puts each command on its own line.
+        let unbroken = output.replace("\n    ", " ").replace("\n  → ", " ").replace("\n  ", " ");
+        assert!(output.contains(part) || unbroken.contains(part), "no {part:?} in the output");
     }
 }
 

@@ -50,7 +50,7 @@ impl Run<'_> {
         let waiting = format!("waiting-{}", self.step);
         lab.tenant_for(&waiting, &database);
 
-        self.until_held(name, "other roles can connect");
+        self.until_held(name, "can still connect to");
         self.clients.as_superuser(&owner, &format!("DROP OWNED BY {role}; GRANT SELECT ON marker TO {role}"));
         self.world.kill();
         self.until_held(name, "open sessions");

@@ -81,7 +81,7 @@ pub(crate) fn state(database: &DatabaseView<'_>) -> String {
         );
     }
 
-    let is_closed = database.is_marked_for_drop && unfinished_drop::is_reported(database.object);
+    let is_closed = database.is_marked_for_drop && database.reports_closure();
     let (state, next_step) = if let Some(holder) = database.holder() {
         let advice = "If that Tenant must not have the data, see docs/details/deletion.md#if-another-tenant-got-the-database";
         (format!("It belongs to {holder}"), advice.to_owned())

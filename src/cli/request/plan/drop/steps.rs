@@ -5,7 +5,6 @@ use crate::api::conditions::{ConditionStatus, DatabaseCondition, DatabaseReason}
 use crate::api::names::DATABASE_FINALIZER;
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::{Release, ServerIdentity};
-use crate::api::stored_phrases::UNVERIFIED;
 use crate::api::texts::AWAITS_LOGINS;
 use crate::cli::request::plan::objects::{awaits_logins, condition, current_ready, with_cause};
 use crate::cli::request::plan::request::Progress;
@@ -127,7 +126,10 @@ fn waiting(awaited: &str, database: &DatabaseView<'_>) -> Progress {
         Some(DatabaseReason::Available | DatabaseReason::Dropping | DatabaseReason::FormerAccessRemains) => {
             true
         }
-        Some(DatabaseReason::ServerNotObserved) => ready.message.starts_with(UNVERIFIED),
+        // Only a new import can wait for more than its own check.
+        Some(DatabaseReason::ServerNotObserved) => {
+            database.status.identity.is_some() || !database.is_import()
+        }
         _ => false,
     };
     if is_passing && condition(database.object, DatabaseCondition::PasswordChangePending).is_none() {

@@ -9,7 +9,7 @@ use super::steps::Stage::{Agreed, Marked, PolicySet};
 use super::steps::{Agreement, deletion_progress};
 use crate::api::Kind;
 use crate::api::names::DATABASE_FINALIZER;
-use crate::api::stored_phrases::{DROP_UNFINISHED, UNVERIFIED};
+use crate::api::stored_phrases::DROP_UNFINISHED;
 use crate::cli::request::plan::tests::objects;
 use crate::cli::view::DatabaseView;
 
@@ -218,19 +218,19 @@ fn a_drop_sets_the_mark_first_and_stops_if_it_is_removed() {
 #[test]
 fn a_drop_quotes_the_controller_only_if_something_is_in_the_way() {
     let awaiting = r#"pgdb.status.conditions=[{"type":"Ready","status":"False","reason":"CredentialRefused"},{"type":"AwaitingLogins","status":"True"}]"#;
-    let unverified = format!("{UNVERIFIED} Alarm.");
+    let new_import = "pgdb.ready=ServerNotObserved pgdb.spec.source=Import pgdb.status.identity=null";
     let revoking = r#"pgdb.status.conditions=[{"type":"Ready","status":"False","reason":"ServerNotObserved"},{"type":"PasswordChangePending","status":"True"}]"#;
 
-    for (edits, message, is_quoted) in [
-        ("pgdb.ready=ServerNotObserved", unverified.as_str(), false),
-        ("pgdb.ready=ServerNotObserved", "Alarm.", true),
-        ("pgdb.ready=Dropping", "Alarm.", false),
-        (awaiting, "Alarm.", false),
-        ("pgdb.ready=ServerUnreachable", "Alarm.", true),
-        ("pgdb.ready=DropBlocked", "Alarm.", true),
-        (revoking, &unverified, true),
+    for (edits, is_quoted) in [
+        ("pgdb.ready=ServerNotObserved", false),
+        (new_import, true),
+        ("pgdb.ready=Dropping", false),
+        (awaiting, false),
+        ("pgdb.ready=ServerUnreachable", true),
+        ("pgdb.ready=DropBlocked", true),
+        (revoking, true),
     ] {
-        let database = saying(message, "Deleting", edits);
+        let database = saying("Alarm.", "Deleting", edits);
         let progress = format!("{:?}", deletion_progress("d", &DatabaseView::of(&database)));
 
         assert_eq!(progress.contains("Alarm"), is_quoted, "{edits}: {progress}");

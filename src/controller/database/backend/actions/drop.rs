@@ -4,7 +4,7 @@
 //! The database and its role are then renamed, so that the drop cannot hit a new database with the same name. An imported
 //! database is dropped by logging in as its owner.
 
-use crate::api::conditions::{ConditionStatus, DatabaseReason, READY};
+use crate::api::conditions::{ConditionStatus, DatabaseCondition, DatabaseReason, READY};
 use crate::api::stored_phrases::DROP_PENDING;
 use crate::api::texts::AWAITS_LOGINS;
 use crate::controller::database::backend::ChangeKind;
@@ -19,7 +19,7 @@ use crate::controller::database::duties::{
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::{PgError, PgErrorKind, Session};
 use crate::controller::database::server::{drop_name, twin_name};
-use crate::objects::Database;
+use crate::objects::{Database, reported};
 use crate::process::clock;
 use crate::rules::conditions::{Wanted, merged};
 
@@ -35,6 +35,8 @@ impl Worker<'_> {
         ];
         status.conditions =
             merged(&status.conditions, wanted, self.database.metadata.generation, clock::now());
+        let warning = (!is_data_gone(ownership)).then_some(DatabaseCondition::DropPending);
+        reported::qualify(&mut status.conditions, warning, clock::now());
         self.write_status(status).await
     }
 

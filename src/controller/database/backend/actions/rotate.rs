@@ -110,7 +110,8 @@ impl Worker<'_> {
         self.record_test(&role, &password);
 
         let what = format!("Switched the login from role {:?} to {role:?}", before.username);
-        let rotation = self.cluster().requests(&before.rotation, None).switched(&before.username);
+        let rotation =
+            self.cluster().requests(&before.rotation, None).switched(&before.username, before.changed_at);
         let rotation = Rotation { is_previous_unused, ..rotation };
         let changed_at = clock::now();
         let switched =

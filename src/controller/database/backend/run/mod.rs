@@ -87,14 +87,16 @@ impl PostgresBackend {
         // `run.guests` is still the caller's list, while `run.job` is replaced by each read from the API server.
         let has_other_guests = result.duties.grants.as_ref().is_some_and(|report| report.list != run.guests);
         result.is_outdated = has_other_guests || requests(&run.job) != requests(job);
-        let Journal { exposure, comparison, has_closed_logins, has_login_timed_out, unconfirmed, .. } =
-            journal.into_inner();
+        let Journal {
+            exposure, access, comparison, has_closed_logins, has_login_timed_out, unconfirmed, ..
+        } = journal.into_inner();
         // After any other result, the check has got past the revocation, or has lost the server.
         let is_held_up = matches!(result.observation, Observation::Failed { .. });
         result.access = AccessFacts {
             has_closed_logins: has_closed_logins && is_held_up,
             awaits_logins: result.awaits_logins && is_held_up,
             comparison,
+            list: access,
         };
         result.has_login_timed_out = has_login_timed_out;
         result.duties.exposure = exposure;
@@ -226,6 +228,18 @@ impl Run<'_> {
                 self.refresh_inputs(&mut connection, &mut state).await?;
             }
             has_live_inputs = must_refresh;
+
+            // Rotations and grants come after the verification, and change who can log in.
+            let is_listed = self.journal.lock().access.is_some();
+            if is_listed
+                && must_refresh
+                && duty != Duty::Provision
+                && let Some(credential) = state.credential()
+            {
+                self.worker()
+                    .record_exposure(&connection, credential, &self.worker().ownership(&state))
+                    .await;
+            }
         }
         Err(Stop::Outdated)
     }

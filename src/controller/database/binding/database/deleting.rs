@@ -7,6 +7,7 @@ use crate::api::names;
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::refs::TenantRef;
 use crate::controller::database::binding::claims::CLAIMS;
+use crate::controller::database::binding::notes::Summary;
 use crate::controller::database::binding::observation::{Crds, Observation};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, Step, StepName};
@@ -261,7 +262,7 @@ fn announce_then_drop(planner: &Planner<'_>) -> Step {
 }
 
 /// Reports why the drop has not finished, for a database whose data may still exist.
-fn report_pending_drop(planner: &Planner<'_>, reason: DatabaseReason, message: String) -> Step {
+fn report_pending_drop(planner: &Planner<'_>, reason: DatabaseReason, message: Summary) -> Step {
     let is_data_gone = false;
     report_drop(planner, Ready::no(reason, message), is_data_gone)
 }

@@ -2,11 +2,10 @@
 
 use super::Planner;
 use crate::api::conditions::{AccessReason, Condition, DatabaseCondition, DatabaseReason};
-use crate::api::stored_phrases::{self, OTHER_ROLES_UNKNOWN};
+use crate::api::stored_phrases::OTHER_ROLES_UNKNOWN;
 use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::server::{AccessWarning, Exposure};
-use crate::objects::Database;
-use crate::rules::commands;
+use crate::objects::{Database, reported};
 
 /// The warnings of an Available or Bound Database about access that Covenant has not granted. The caller adds the one about
 /// PUBLIC.
@@ -81,9 +80,10 @@ fn stored(database: &Database, type_: DatabaseCondition) -> Option<AccessWarning
     });
 
     let is_about_logins = type_ == DatabaseCondition::LoginMaySurvive;
-    let notes: Vec<AccessWarning> = commands::notes(database.message().unwrap_or_default())
+    let notes: Vec<AccessWarning> = reported::convert(&database.status.conditions)
+        .access
         .into_iter()
-        .filter_map(|note| Some(AccessWarning::new(stored_phrases::access_in(note)?, note)))
+        .map(|(reason, note)| AccessWarning::new(reason, note))
         .filter(|note| (note.reason == AccessReason::LoginNotEnded) == is_about_logins)
         .collect();
 

@@ -26,6 +26,7 @@ use super::claims::{Claim, ClaimState, Claims, Holder};
 use super::context::Context;
 use super::evidence::ReadyEvidence;
 use super::graph::Graph;
+use super::notes::Summary;
 use super::observation::Observation;
 use super::outcome::{Outcome, Tried};
 use super::report::Ready;
@@ -149,6 +150,7 @@ impl<'a> Planner<'a> {
     fn copy_from_database(&self, status: &mut PostgreSQLTenantStatus) {
         let uid = status.database_ref.as_ref().map(|recorded| &recorded.uid);
         let database = self.assigned_databases.iter().find(|database| Some(&database.metadata.uid) == uid);
+        status.instance = database.map(|database| database.instance.clone());
         status.reclaim_policy = database.map(|database| database.reclaim_policy.as_str().to_owned());
         let delivered = database.filter(|_| status.binding.is_some());
         status.database_requests = Some(delivered.map_or_default(|it| it.undelivered_requests(status)));
@@ -172,7 +174,12 @@ impl<'a> Planner<'a> {
     }
 
     /// Reports why the Tenant is not Ready, and keeps the other status fields.
-    fn report_not_ready(&self, phase: TenantPhase, reason: TenantReason, message: impl Into<String>) -> Step {
+    fn report_not_ready(
+        &self,
+        phase: TenantPhase,
+        reason: TenantReason,
+        message: impl Into<Summary>,
+    ) -> Step {
         let ready = Ready::no(reason, message);
         self.report(StepName::ReportStatus, phase, self.tenant.status.clone(), ready)
     }
@@ -185,7 +192,7 @@ impl<'a> Planner<'a> {
 
     /// Sets the phase Pending and reports why the Tenant cannot be bound yet. In Pending, the spec can be edited again, and
     /// the Tenant's Database can be deleted without waiting for the Tenant.
-    fn report_pending(&self, reason: TenantReason, message: impl Into<String>) -> Step {
+    fn report_pending(&self, reason: TenantReason, message: impl Into<Summary>) -> Step {
         let step = if self.tenant.is_frozen() { StepName::BackToPending } else { StepName::ReportStatus };
         let fields =
             PostgreSQLTenantStatus { database: None, login_role: None, ..self.tenant.status.clone() };
@@ -224,14 +231,14 @@ impl<'a> Planner<'a> {
     /// Otherwise the message does not reveal the Database.
     fn report_name_taken(&self, claim: &Claim<'_>) -> Step {
         let predecessor_message = match &claim.state {
-            ClaimState::Taken(Holder::Rival(holder)) => {
-                self.describe_predecessor_deletion(holder).or_else(|| self.hand_back_advice(holder))
-            }
+            ClaimState::Taken(Holder::Rival(holder)) => self
+                .describe_predecessor_deletion(holder)
+                .or_else(|| self.hand_back_advice(holder).map(Summary::from)),
             _ => None,
         };
         self.report_pending(
             TenantReason::Conflict,
-            predecessor_message.unwrap_or_else(|| texts::name_is_taken(&self.tenant.target, claim)),
+            predecessor_message.unwrap_or_else(|| texts::name_is_taken(&self.tenant.target, claim).into()),
         )
     }
 
@@ -253,7 +260,7 @@ impl<'a> Planner<'a> {
 
     /// The message for a recreated Tenant that must wait until the Database `name` of the former Tenant is deleted. Returns
     /// `None` if that Database belongs to someone else, or is neither being deleted nor about to be.
-    fn describe_predecessor_deletion(&self, name: &str) -> Option<String> {
+    fn describe_predecessor_deletion(&self, name: &str) -> Option<Summary> {
         self.left_by_predecessor(name)
             .filter(|database| database.metadata.is_deleting || database.awaits_drop())
             .map(texts::former_is_being_deleted)

@@ -8,12 +8,12 @@ use crate::api::phases::TenantPhase;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::postgresql_tenant::{DeliveredSecret, PostgreSQLTenantStatus};
 use crate::controller::database::binding::access::AccessConditions;
-use crate::controller::database::binding::notes::Note;
+use crate::controller::database::binding::notes::{Note, Summary};
 use crate::controller::database::binding::observation::{Delivery, Observation, Silence};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, Step, StepName};
 use crate::controller::database::binding::{pending, texts};
-use crate::objects::Database;
+use crate::objects::{Database, reported};
 
 /// Plans for a correctly bound Tenant: updates its Secret if that is due, and otherwise writes its status. Requeues with a
 /// backoff if the Secret could not be checked, or still has a password that was replaced.
@@ -23,11 +23,7 @@ pub(super) fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> 
         return Step::Act(Act::Deliver);
     }
     let step = match verdicts.ready() {
-        Some(verdict) => {
-            // An earlier failure that the last check could not test again is reworded to "When last seen, ...".
-            let verdict = evaluate::mark_as_last_seen(planner, verdict);
-            report_verdict(planner, database, &verdict)
-        }
+        Some(verdict) => report_verdict(planner, database, verdict),
         None => report_unknown(planner, database),
     };
     if must_retry_delivery(planner, database) { step.or_wait() } else { step }
@@ -89,10 +85,19 @@ fn report_verdict(planner: &Planner<'_>, database: &Database, verdict: &ReadyVer
             let warning = planner.evidence.verification().and_then(|verification| verification.note.clone());
             Ready::yes(TenantReason::Ready, message).with_notes(warning).with_notes(notes)
         }
+        ReadyVerdict::Fails(reason, _) | ReadyVerdict::StillFails(reason)
+            if let Some(summary) = evaluate::as_last_seen(planner, verdict) =>
+        {
+            Ready::no(*reason, summary).with_notes(notes)
+        }
         ReadyVerdict::Fails(reason, message) => Ready::no(*reason, message).with_notes(notes),
         // Nothing newer is known than the failure in the stored status. Reuse its message, which has its notes already.
         ReadyVerdict::StillFails(reason) => {
-            Ready::no(*reason, pending::plain_message(&planner.tenant.status.conditions))
+            let stored = &planner.tenant.status.conditions;
+            Ready::no(
+                *reason,
+                Summary { text: pending::plain_message(stored), qualifier: reported::qualifier(stored) },
+            )
         }
     };
     planner.report(StepName::ReportStatus, phase, fields, ready)

@@ -41,6 +41,9 @@ fn messages(step: &Step) -> Vec<String> {
         Some(Operation::ReplaceStatus { status: Status::Tenant(status), .. }) => &status.conditions,
         _ => return Vec::new(),
     };
+    let says =
+        |type_| Condition::find(conditions, type_).is_some_and(|it| it.message.starts_with(DROP_PENDING));
+    assert_eq!(says("Ready"), says("DropPending"), "{conditions:#?}");
     conditions.iter().map(|condition| condition.message.clone()).collect()
 }
 

@@ -7,7 +7,6 @@ use crate::api::conditions::{DatabaseReason, MAX_MESSAGE_BYTES};
 use crate::api::postgresql_database::{PostgreSQLDatabaseStatus, ServerIdentity};
 use crate::api::postgresql_tenant::rotation::Requests;
 use crate::api::refs::TenantRef;
-use crate::api::stored_phrases::PASSWORD_WARNINGS;
 use crate::api::texts::AWAITS_LOGINS;
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::{Observation, Operation, Status, Step, StepName, pending, texts};
@@ -158,15 +157,16 @@ fn a_database_that_never_became_ready_is_to_be_deleted_unless_it_points_to_data(
     }
 }
 
-/// `covenant status` finds these warnings in an old Event by their words.
+/// The `covenant status` of 0.2.0 finds these warnings in an old Event by their words.
 #[test]
 fn warnings_of_a_password_have_a_known_phrase() {
+    let phrases = ["password may still work", "password may work", "can still log in"];
     for message in [
-        texts::drop_waits("no answer", &deleted()),
+        texts::drop_waits("no answer", &deleted()).text,
         texts::NOT_REVOKED.to_owned(),
         texts::password_is_inherited(String::new()).text,
         texts::PASSWORD_CHANGED.to_owned(),
     ] {
-        assert!(PASSWORD_WARNINGS.iter().any(|phrase| message.contains(phrase)), "{message}");
+        assert!(phrases.iter().any(|phrase| message.contains(phrase)), "{message}");
     }
 }

@@ -3,10 +3,12 @@
 //! Whatever helps a deletion along also drops the data, if the policy says so. So while the database may still exist, each
 //! message opens with [`DROP_PENDING`], and the way back comes before any other advice.
 
+use super::super::notes::Summary;
 use super::{Conflict, NAMES, database, from_server, sanitize, tenant};
+use crate::api::conditions::DatabaseCondition;
 use crate::api::names;
 use crate::api::refs::TenantRef;
-use crate::api::stored_phrases::{DROP_PENDING, after_drop_warning, has_drop_warning};
+use crate::api::stored_phrases::{DROP_PENDING, without_drop_warning};
 use crate::controller::database::duties::Spared;
 use crate::format::sql::identifier;
 use crate::objects::Database;
@@ -23,8 +25,11 @@ pub(crate) const SECRET_REMAINS: &str = "The tenant is being deleted, and its Se
     tenant's namespace.";
 
 /// Opens `message` with the warning if a drop is pending.
-pub(crate) fn with_drop_warning(awaits_drop: bool, message: &str) -> String {
-    if awaits_drop { format!("{DROP_PENDING} {message}") } else { message.to_owned() }
+pub(in super::super) fn with_drop_warning(awaits_drop: bool, message: &str) -> Summary {
+    if !awaits_drop {
+        return message.into();
+    }
+    Summary { text: format!("{DROP_PENDING} {message}"), qualifier: Some(DatabaseCondition::DropPending) }
 }
 
 /// Appends the command that sets the `abandon` annotation, which `message` has just advised. A message has at most one shell
@@ -46,30 +51,30 @@ fn abandon_advice(database: &Database) -> String {
 }
 
 /// The message for a drop that waits for an unavailable server. An earlier attempt may or may not have disabled the login.
-pub(crate) fn drop_waits(cause: &str, database: &Database) -> String {
+pub(in super::super) fn drop_waits(cause: &str, database: &Database) -> Summary {
     let message = format!(
-        "{DROP_PENDING} The drop is waiting; the password may still work. Database \"{}\" will be dropped for good once \
+        "The drop is waiting; the password may still work. Database \"{}\" will be dropped for good once \
          this is solved: {} To cancel, or if the PostgreSQL server will not come back, {}",
         database.database,
         from_server(&commands::with_full_stop(cause)),
         abandon_advice(database)
     );
-    with_abandon_command(&message, database)
+    with_drop_warning(true, &with_abandon_command(&message, database))
 }
 
 /// The message for a failed drop. `is_data_gone` is true if the server has shown that no database is left to drop.
-pub(crate) fn drop_failed(cause: &str, database: &Database, is_data_gone: bool) -> String {
+pub(in super::super) fn drop_failed(cause: &str, database: &Database, is_data_gone: bool) -> Summary {
     let cause = from_server(&commands::with_full_stop(cause));
     let message = if is_data_gone {
         format!("The drop is incomplete. {cause} To leave the rest, set the annotation abandon.")
     } else {
         format!(
-            "{DROP_PENDING} The drop is blocked; fixing this deletes the data for good. {cause} To cancel, as in that \
+            "The drop is blocked; fixing this deletes the data for good. {cause} To cancel, as in that \
              guide, {}",
             abandon_advice(database)
         )
     };
-    with_abandon_command(&message, database)
+    with_drop_warning(!is_data_gone, &with_abandon_command(&message, database))
 }
 
 /// The last message of a deleted Database that was not dropped, because another Database names the same database or role on
@@ -124,7 +129,7 @@ pub(crate) fn held_by_finalizers(finalizers: &[String]) -> String {
 }
 
 /// The message for a Database that should be dropped, but whose server has not been contacted.
-pub(crate) fn cannot_drop(undropped: &Database) -> String {
+pub(in super::super) fn cannot_drop(undropped: &Database) -> Summary {
     let conflict = Conflict {
         target: &database(&undropped.metadata.name),
         step: "drop the data of",
@@ -136,7 +141,7 @@ pub(crate) fn cannot_drop(undropped: &Database) -> String {
     with_drop_warning(true, &conflict.text())
 }
 
-pub(crate) fn deletion_refused(bound: &TenantRef, undeleted: &Database, message: &str) -> String {
+pub(in super::super) fn deletion_refused(bound: &TenantRef, undeleted: &Database, message: &str) -> Summary {
     let text = format!(
         "{} is gone and the policy is Delete, but deleting this PostgreSQLDatabase was refused: {}. Covenant retries, or \
          you can delete it yourself. Either drops the data for good, unless the annotation abandon is set first.",
@@ -146,7 +151,7 @@ pub(crate) fn deletion_refused(bound: &TenantRef, undeleted: &Database, message:
     with_drop_warning(undeleted.awaits_drop(), &text)
 }
 
-pub(crate) fn deletion_blocked(tenants: &[TenantRef], blocked: &Database) -> String {
+pub(in super::super) fn deletion_blocked(tenants: &[TenantRef], blocked: &Database) -> Summary {
     let tenants: Vec<String> = tenants.iter().take(NAMES).map(tenant).collect();
     let text = format!(
         "The database cannot be deleted while {} may be using it. Delete the tenant first; access remains until then. \
@@ -157,17 +162,17 @@ pub(crate) fn deletion_blocked(tenants: &[TenantRef], blocked: &Database) -> Str
 }
 
 /// The message of a Database whose status records the deletion of a Tenant that still exists.
-pub(crate) fn releasing(bound: &TenantRef, awaits_drop: bool) -> String {
-    let bound = tenant(bound);
-    if awaits_drop {
-        format!("{DROP_PENDING} {bound} is being deleted, and the drop begins once it is gone.")
+pub(in super::super) fn releasing(bound: &TenantRef, awaits_drop: bool) -> Summary {
+    let next = if awaits_drop {
+        ", and the drop begins once it is gone"
     } else {
-        format!("{bound} is being deleted. The database is released once that tenant is gone.")
-    }
+        ". The database is released once that tenant is gone"
+    };
+    with_drop_warning(awaits_drop, &format!("{} is being deleted{next}.", tenant(bound)))
 }
 
 /// The message of a Tenant whose own Database is being deleted.
-pub(crate) fn database_deleting(own: &Database) -> String {
+pub(in super::super) fn database_deleting(own: &Database) -> Summary {
     let text = format!(
         "{} is being deleted, and this tenant will not get another. If you need its data, ask the platform team first, \
          and do not delete this tenant yet. If you do not need the data, delete the tenant and create it again. The new \
@@ -179,35 +184,32 @@ pub(crate) fn database_deleting(own: &Database) -> String {
 
 /// The message for a recreated Tenant that waits for the names of its predecessor's Database. It repeats how far the deletion
 /// of that Database is.
-pub(crate) fn former_is_being_deleted(former: &Database) -> String {
+pub(in super::super) fn former_is_being_deleted(former: &Database) -> Summary {
     let waits = format!(
         "This tenant waits until {} of a former tenant of this name is gone",
         database(&former.metadata.name)
     );
-    let stored = former.message().unwrap_or_default();
-    from_server(&match after_drop_warning(stored) {
-        Some(progress) if former.awaits_drop() => {
-            format!("{DROP_PENDING} {waits}, and starts empty. Tell the platform team:{progress}")
-        }
-        // The stored warning is out of date, for example because the annotation `abandon` has cancelled the drop.
-        Some(_) => format!("{waits}."),
-        // The drop is still to come, but the Database's message does not say so yet.
-        None if former.awaits_drop() && !former.has_started_drop() => {
-            format!("{DROP_PENDING} {waits}, and starts empty.")
-        }
-        // Do not warn: either no drop is due, or it has started and the data may be gone already.
-        None => format!("{waits}. If that takes long, tell the platform team: {stored}"),
-    })
+    let progress = without_drop_warning(former.message().unwrap_or_default());
+    let rest = match (former.reports_pending_drop(), expects_drop(former)) {
+        (true, true) => format!(", and starts empty. Tell the platform team: {progress}"),
+        // The Database's status is out of date: the drop is still to come, or the annotation `abandon` has cancelled it.
+        (false, true) => ", and starts empty.".to_owned(),
+        (true, false) => ".".to_owned(),
+        (false, false) => format!(". If that takes long, tell the platform team: {progress}"),
+    };
+    with_drop_warning(expects_drop(former), &(waits + &rest))
+}
+
+/// Whether the data of `former` is still to be dropped. Once the drop has started, only its status says whether any is left.
+fn expects_drop(former: &Database) -> bool {
+    former.awaits_drop() && (former.reports_pending_drop() || !former.has_started_drop())
 }
 
 /// The message for a recreated Tenant whose `spec.databaseRef` names its predecessor's Database, which awaits its drop.
-pub(crate) fn former_is_dropped(former: &Database) -> String {
+pub(in super::super) fn former_is_dropped(former: &Database) -> Summary {
     let text = format!(
         "{} of a former tenant of this name is being deleted, so it cannot be bound. Tell the platform team.",
         database(&former.metadata.name)
     );
-    // Once the drop has started, the data may be gone already. Then say that it "will be dropped" only if the Database's
-    // own message still does.
-    let is_warned = former.message().is_some_and(has_drop_warning);
-    with_drop_warning(is_warned || !former.has_started_drop(), &text)
+    with_drop_warning(expects_drop(former), &text)
 }

@@ -23,47 +23,48 @@ pub(crate) fn available(database: &Database) -> String {
     }
 }
 
-/// The message of a held Database. Its notes name the roles that can connect.
+/// The message of a held Database, which opens with the cause.
 pub(crate) fn held(database: &Database, cause: &FormerAccess) -> String {
-    const ASK: &str = "Ask an administrator of the PostgreSQL server to";
-    const UNBINDABLE: &str = "No tenant can bind it";
-    const OTHERWISE: &str = "Covenant then continues within a minute. If no former team has that access";
-    let danger = match cause {
-        FormerAccess::Reach(_) => "the next team would get more than this database",
-        _ => "the former team may still reach the database",
-    };
-    let (cause, condition) = match cause {
+    const UNBINDABLE: &str = "no tenant can bind the database";
+    const OTHERWISE: &str =
+        "Covenant then continues within a minute. If it is meant to stay, and no former team has that access";
+    let (cause, action, condition) = match cause {
         FormerAccess::ImportedPassword => (
-            format!(
-                "Covenant cannot change an imported password. {ASK} change it, end the role's sessions, and check who \
-                 else can connect."
-            ),
+            "The former team may know the password, and Covenant cannot change an imported password"
+                .to_owned(),
+            "change it, end the role's sessions, and check who else can connect",
             "Once that is done, and spec.credentialRef has the new password",
         ),
-        FormerAccess::OtherRoles => (format!("other roles can connect. {ASK} revoke that."), OTHERWISE),
+        FormerAccess::OtherRoles(roles) => {
+            let roles = text::cut(roles.clone(), 150);
+            (format!("{roles} can still connect to {:?}", database.database), "revoke that", OTHERWISE)
+        }
         FormerAccess::Sessions(roles) => {
             let names = text::first_of(roles.iter().map(|role| format!("{role:?}")), NAMES);
-            (format!("{} can still use open sessions. {ASK} end them.", text::cut(names, 150)), OTHERWISE)
+            (format!("{} can still use open sessions", text::cut(names, 150)), "end them", OTHERWISE)
         }
         FormerAccess::Reach(roles) => (
-            format!("it could act as {}. {ASK} take those rights away.", text::cut(roles.clone(), 200)),
+            format!(
+                "The next team would get more than this database: it could act as {}",
+                text::cut(roles.clone(), 200)
+            ),
+            "take those rights away",
             "If they are meant to stay, and no former team has access",
         ),
-        FormerAccess::Unknown => (
-            format!("Covenant cannot read who else has access. {ASK} check that."),
-            "If no former team has any",
-        ),
+        FormerAccess::Unknown => {
+            ("Covenant cannot read who else has access".to_owned(), "check that", "If no former team has any")
+        }
     };
 
     // Without `--for`, the command would also remove the reservation.
     let (effect, recipient) = match (database.tenant_name(), &database.reservation) {
-        (Some(tenant), _) => ("The tenant gets no Secret", format!(" --for {tenant}")),
+        (Some(tenant), _) => ("the tenant gets no Secret", format!(" --for {tenant}")),
         (None, Reservation::Only(tenant)) => (UNBINDABLE, format!(" --for {tenant}")),
         (None, _) => (UNBINDABLE, String::new()),
     };
     format!(
-        "{effect}, because {danger}: {cause} {condition}, a resource administrator can end the hold: covenant reopen pgdb/{} \
-         --access-checked{recipient}",
+        "{cause}, so {effect}. Ask an administrator of the PostgreSQL server to {action}. {condition}, a resource \
+         administrator can end the hold: covenant reopen pgdb/{} --access-checked{recipient}",
         database.metadata.name
     )
 }

@@ -1,0 +1,140 @@
+//! Reads what the reports on Tenants and Databases need beside those objects, with a number of requests that does not grow with
+//! theirs.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use serde_json::Value;
+
+use super::subject::Subject;
+use crate::api::Kind;
+use crate::api::postgresql_database::access::AccessKind;
+use crate::cli::json::namespace_of;
+use crate::cli::server::{Metadata, Server};
+use crate::cli::view::{DatabaseView, Target, TenantView};
+use crate::rules::facts::{Lookup, ReadFailure};
+use crate::scan::SecretName;
+
+/// Up to this many objects of a kind are read by name, which needs no permission to list them.
+const FEW: usize = 10;
+
+/// An object, `None` if it does not exist, or why it could not be read.
+pub(super) type Found<'a> = Result<Option<&'a Value>, ReadFailure>;
+
+#[derive(Default)]
+pub(super) struct Related {
+    objects: BTreeMap<Target, Result<Value, ReadFailure>>,
+    /// The verified Databases by Instance and role, if any of the subjects has guests.
+    by_role: HashMap<(String, String), Value>,
+    /// The Tenants' Secrets that the user may read.
+    secrets: BTreeMap<SecretName, Metadata>,
+}
+
+impl Related {
+    /// `namespace` is that of the Tenants among `subjects`, or `None` for all.
+    pub(super) fn read(server: &Server, subjects: &[Subject], namespace: Option<&str>) -> Self {
+        let of_kind = |kind| subjects.iter().filter(move |subject| subject.kind == kind);
+        let tenants: Vec<_> = of_kind(Kind::PostgreSQLTenant).map(|it| TenantView::of(&it.object)).collect();
+        let databases: Vec<_> =
+            of_kind(Kind::PostgreSQLDatabase).map(|it| DatabaseView::of(&it.object)).collect();
+
+        let mut related = Self::default();
+        related.add(server, tenants.iter().filter_map(TenantView::database_target).collect());
+        related.add(server, databases.iter().filter_map(DatabaseView::holder).collect());
+        let named = subjects.iter().filter(|subject| subject.is_named);
+        related.add(server, named.filter_map(|it| related.instance_of(it.kind, &it.object)).collect());
+        related.add_secrets(server, tenants.iter().filter_map(secret_of).collect(), namespace);
+
+        let mut roles =
+            databases.iter().flat_map(|database| &database.status.access).flat_map(|list| &list.roles);
+        if roles.any(|role| role.is(AccessKind::Guest)) {
+            for object in server.list(Kind::PostgreSQLDatabase, None).unwrap_or_default() {
+                let database = DatabaseView::of(&object).parsed;
+                if database.status.identity.is_some() {
+                    related.by_role.insert((database.instance, database.login_role), object);
+                }
+            }
+        }
+        related
+    }
+
+    /// Reads `targets`, which are all of one kind.
+    pub(super) fn add(&mut self, server: &Server, targets: BTreeSet<Target>) {
+        let Some(kind) = targets.first().map(|first| first.kind) else { return };
+        if targets.len() <= FEW {
+            for target in targets {
+                let found = server.get(kind, target.namespace.as_deref(), &target.name);
+                self.objects.extend(found.transpose().map(|found| (target, found)));
+            }
+            return;
+        }
+
+        match server.list(kind, None) {
+            Ok(all) => {
+                self.objects.extend(all.into_iter().map(|object| (Target::of(kind, &object), Ok(object))))
+            }
+            Err(failure) => self.objects.extend(targets.into_iter().map(|target| (target, Err(failure)))),
+        }
+    }
+
+    fn add_secrets(&mut self, server: &Server, names: BTreeSet<SecretName>, namespace: Option<&str>) {
+        if names.len() <= FEW {
+            for name in names {
+                if let Lookup::Found(metadata) = server.secret_metadata(&name.namespace, &name.name) {
+                    self.secrets.insert(name, metadata);
+                }
+            }
+            return;
+        }
+
+        // The Secrets only add notes, so someone who may not list them does without.
+        let _ = server.for_each_metadata("secrets", namespace, |name, metadata| {
+            self.secrets.extend(names.contains(&name).then(|| (name, metadata.clone())));
+        });
+    }
+
+    pub(super) fn get(&self, target: Option<Target>) -> Found<'_> {
+        let found = target.and_then(|target| self.objects.get(&target));
+        found.map(|found| found.as_ref().map_err(|failure| *failure)).transpose()
+    }
+
+    /// The Database that is bound to `tenant`. Most teams may not read it.
+    pub(super) fn database_of(
+        &self,
+        tenant: &TenantView<'_>,
+    ) -> Result<Option<DatabaseView<'_>>, ReadFailure> {
+        Ok(self.get(tenant.database_target())?.map(DatabaseView::of).filter(|it| it.is_bound_to(tenant)))
+    }
+
+    /// The Tenant in `spec.tenantRef`, unless it has been replaced by a namesake.
+    pub(super) fn tenant_of(
+        &self,
+        database: &DatabaseView<'_>,
+    ) -> Result<Option<TenantView<'_>>, ReadFailure> {
+        Ok(self
+            .get(database.holder())?
+            .map(TenantView::of)
+            .filter(|it| database.is_assigned_to(&it.metadata.uid)))
+    }
+
+    pub(super) fn instance_of(&self, kind: Kind, object: &Value) -> Option<Target> {
+        if kind == Kind::PostgreSQLDatabase {
+            return Some(DatabaseView::of(object).instance_target());
+        }
+        let tenant = TenantView::of(object);
+        let of_database = self.database_of(&tenant).ok().flatten().map(|database| database.parsed.instance);
+        let name = of_database.as_deref().or(tenant.status.instance.as_deref()).or(tenant.instance())?;
+        Some(Target::new(Kind::PostgreSQLInstance, "", name))
+    }
+
+    pub(super) fn database_with_role(&self, instance: &str, role: &str) -> Option<DatabaseView<'_>> {
+        self.by_role.get(&(instance.to_owned(), role.to_owned())).map(DatabaseView::of)
+    }
+
+    pub(super) fn secret(&self, tenant: &TenantView<'_>) -> Option<&Metadata> {
+        self.secrets.get(&secret_of(tenant)?)
+    }
+}
+
+fn secret_of(tenant: &TenantView<'_>) -> Option<SecretName> {
+    Some(SecretName::new(namespace_of(tenant.object), tenant.delivered_secret()?))
+}
