@@ -138,3 +138,30 @@ impl Related {
 fn secret_of(tenant: &TenantView<'_>) -> Option<SecretName> {
     Some(SecretName::new(namespace_of(tenant.object), tenant.delivered_secret()?))
 }
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::api::names::REVOKE_ANNOTATION;
+    use crate::cli::status::alarm::Alarm;
+    use crate::cli::status::report::Report;
+
+    #[test]
+    fn pending_revocation_of_a_database_is_an_alarm_on_its_tenant_too() {
+        let report = |database: &Value| {
+            let objects = [(Target::of(Kind::PostgreSQLDatabase, database), Ok(database.clone()))].into();
+            let tenant = json!({"status": {"databaseRef": {"name": "db", "uid": "1"}}});
+            Report::new(Kind::PostgreSQLTenant, &tenant, false, &Related { objects, ..Related::default() })
+        };
+        let mut database = json!({"metadata": {"name": "db", "annotations": {REVOKE_ANNOTATION: "leak"}}});
+
+        let pending = report(&database);
+        assert_eq!(pending.alarm(), Some(Alarm::NotRevoked));
+        assert!(pending.notes[0].contains("\"leak\" on PostgreSQLDatabase db is not done"), "{pending:?}");
+
+        database["status"] = json!({"revocation": "leak"});
+        assert_eq!(report(&database).alarm(), None);
+    }
+}

@@ -308,6 +308,20 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_pending_restart_names_its_workload_and_its_time() {
+        let time = "2027-01-09T09:00:24Z";
+        let ready = json!({"type": "Ready", "status": "True", "reason": "Ready"});
+        let pods = json!({"type": "PodsCurrent", "status": "False", "reason": "RestartPending"});
+        let workload = json!({"kind": "Deployment", "name": "web", "reason": "RestartPending", "waitingUntil": time});
+        let contract = json!({"metadata": {"namespace": "a", "name": "web"},
+            "status": {"conditions": [ready, pods], "workloads": [workload]}});
+
+        let awaited = awaited_in_status(&Subject::new(Kind::SecretContract, contract));
+
+        assert_eq!(awaited, Some(Awaited("Deployment a/web restarts".to_owned(), time.parse().ok())));
+    }
+
+    #[test]
     fn a_new_tenant_waits_for_its_database() {
         for (reason, expected) in
             [("BindingComplete", "its database is being created or checked"), ("Conflict", "Conflict")]

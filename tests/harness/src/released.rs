@@ -1,4 +1,4 @@
-//! The controller of release 0.2.0, for tests that roll back to it or compare with it.
+//! The programs of release 0.2.0, for tests that roll back to it or compare with it.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -16,10 +16,15 @@ pub fn controller() -> &'static Path {
     PROGRAM.get_or_init(|| std::env::var_os(VARIABLE).map_or_else(build, PathBuf::from))
 }
 
+/// The command-line tool, which lies beside the controller.
+pub fn tool() -> PathBuf {
+    controller().with_file_name("covenant")
+}
+
 fn build() -> PathBuf {
     // Write to stderr directly, because the test runner captures `eprintln!`.
     let _ =
-        writeln!(std::io::stderr(), "building the controller of {COMMIT}; only the first time takes minutes");
+        writeln!(std::io::stderr(), "building the programs of {COMMIT}; only the first time takes minutes");
     let folder = temporary_folder().join(format!("released-{COMMIT}"));
     std::fs::create_dir_all(&folder).unwrap();
     let archive = folder.join("source.tar");
@@ -29,6 +34,7 @@ fn build() -> PathBuf {
     run(Command::downloading("cargo").current_dir(&folder).args([
         "build",
         "--locked",
+        "--bin=covenant",
         "--bin=covenant-controller",
         "--target-dir=target",
     ]));
