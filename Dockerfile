@@ -1,7 +1,7 @@
 # The image of the webhook, the controller and the CLI: three static binaries, with no shell, libraries or
 # user database. Deployments choose one with `command`; the default is the webhook.
 #
-#   docker build --platform linux/amd64 --tag covenant:0.2.0 .
+#   docker build --platform linux/amd64 --tag covenant:0.3.0 .
 #
 # There is no system CA bundle: the API server's CA is mounted with the service account's token, and the
 # controller has the public roots compiled in.
@@ -27,7 +27,7 @@ FROM scratch
 LABEL org.opencontainers.image.title="covenant" \
       org.opencontainers.image.description="Keeps the contracts between application teams and their Kubernetes platform: what a Secret holds, and which database a team gets." \
       org.opencontainers.image.licenses="Apache-2.0" \
-      org.opencontainers.image.version="0.2.0"
+      org.opencontainers.image.version="0.3.0"
 COPY --from=builder /binaries/covenant-webhook /covenant-webhook
 COPY --from=builder /binaries/covenant-controller /covenant-controller
 COPY --from=builder /binaries/covenant /covenant

@@ -38,7 +38,7 @@ controller/deployment.yaml: |
             type: RuntimeDefault
         containers:
           - name: controller
-            image: covenant:0.2.0
+            image: covenant:0.3.0
             command: [/covenant-controller]
             env:
               - name: COVENANT_NAMESPACE
@@ -4036,7 +4036,7 @@ overlays/cert-manager/kustomization.yaml: |
     # The image as your registry knows it:
     #   newName: your.registry/platform/covenant
     - name: covenant
-      newTag: 0.2.0
+      newTag: 0.3.0
 policies/contract-author-binding.yaml: |
   apiVersion: admissionregistration.k8s.io/v1
   kind: ValidatingAdmissionPolicyBinding
@@ -5663,7 +5663,7 @@ webhook/deployment.yaml: |
             type: RuntimeDefault
         containers:
           - name: webhook
-            image: covenant:0.2.0
+            image: covenant:0.3.0
             command: [/covenant-webhook]
             args:
               - --tls-cert-file=/etc/covenant/tls/tls.crt

@@ -36,7 +36,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: controller
-          image: covenant:0.2.0
+          image: covenant:0.3.0
           command: [/covenant-controller]
           env:
             - name: COVENANT_NAMESPACE

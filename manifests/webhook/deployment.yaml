@@ -55,7 +55,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: webhook
-          image: covenant:0.2.0
+          image: covenant:0.3.0
           command: [/covenant-webhook]
           args:
             - --tls-cert-file=/etc/covenant/tls/tls.crt

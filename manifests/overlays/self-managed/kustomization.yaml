@@ -18,4 +18,4 @@ images:
   # The image as your registry knows it:
   #   newName: your.registry/platform/covenant
   - name: covenant
-    newTag: 0.2.0
+    newTag: 0.3.0

@@ -312,7 +312,8 @@ mod tests {
         let time = "2027-01-09T09:00:24Z";
         let ready = json!({"type": "Ready", "status": "True", "reason": "Ready"});
         let pods = json!({"type": "PodsCurrent", "status": "False", "reason": "RestartPending"});
-        let workload = json!({"kind": "Deployment", "name": "web", "reason": "RestartPending", "waitingUntil": time});
+        let workload =
+            json!({"kind": "Deployment", "name": "web", "reason": "RestartPending", "waitingUntil": time});
         let contract = json!({"metadata": {"namespace": "a", "name": "web"},
             "status": {"conditions": [ready, pods], "workloads": [workload]}});
 

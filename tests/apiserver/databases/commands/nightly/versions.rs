@@ -22,7 +22,8 @@ fn assert_warns(id: &str, tool: &Path, controller: &Path) {
     let [revoked, dropped] = ["mail", "forum"].map(|tenant| world.provision_database(tenant));
     world.kill();
     let kubeconfig = cluster.kubeconfig_of("covenant-system", "covenant-controller");
-    let controller = Controller::start_program(controller, cluster, &kubeconfig, id, &["--leader-elect=false"]);
+    let controller =
+        Controller::start_program(controller, cluster, &kubeconfig, id, &["--leader-elect=false"]);
 
     world.server.stop().unwrap();
     world.annotate(TENANT, "mail", "revoke", "1");
@@ -38,7 +39,8 @@ fn assert_warns(id: &str, tool: &Path, controller: &Path) {
         let status = eventually(&format!("{id}: {object}: {warning}"), || {
             let mut status = Command::new(tool);
             status.args(["status", &object, "-n", &lab.namespace]).env("KUBECONFIG", &kubeconfig);
-            Some(run(&mut status, "")).filter(|it| it.out.lines().next().is_some_and(|it| it.ends_with(warning)))
+            Some(run(&mut status, ""))
+                .filter(|it| it.out.lines().next().is_some_and(|it| it.ends_with(warning)))
         });
         status.assert_code(1);
     }

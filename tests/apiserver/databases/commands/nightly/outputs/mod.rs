@@ -41,7 +41,8 @@ fn contracts<'a>(world: &World, Users { team, .. }: &'a Users, snapshots: &mut S
     let (cluster, namespace) = (world.lab.cluster(), &world.lab.namespace);
     let metadata = json!({"name": "web", "namespace": namespace});
     let set_secret = |data: Value| {
-        cluster.apply(&json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": data}));
+        cluster
+            .apply(&json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": data}));
     };
     let labels = json!({"app": "web"});
     let container = json!({"name": "web", "image": "web:1", "envFrom": [{"secretRef": {"name": "web"}}]});
@@ -69,7 +70,13 @@ fn new_tenants<'a>(world: &World, Users { team, .. }: &'a Users, snapshots: &mut
     lab.create(TENANT, "blog", &json!({"provision": {"instanceRef": {"name": "mian"}}}));
     snapshots.check("instance-misspelt", team, "status pgt/blog -n sales");
 
-    world.kubectl_in_namespace(&["create", "secret", "generic", "main-cart-postgresql", "--from-literal=a=b"]);
+    world.kubectl_in_namespace(&[
+        "create",
+        "secret",
+        "generic",
+        "main-cart-postgresql",
+        "--from-literal=a=b",
+    ]);
     lab.create(TENANT, "cart", &new_database());
     snapshots.check("secret-name-taken", team, "status pgt/cart -n sales");
 
@@ -100,7 +107,10 @@ fn passwords<'a>(world: &World, Users { team, viewer, .. }: &'a Users, snapshots
 
 fn former_teams<'a>(world: &World, Users { admin, .. }: &'a Users, snapshots: &mut Snapshots<'a>) {
     world.tenant("invoices", &new_database());
-    world.sql("postgres", "CREATE ROLE invoices_cdc LOGIN; GRANT CONNECT ON DATABASE invoices TO invoices_cdc");
+    world.sql(
+        "postgres",
+        "CREATE ROLE invoices_cdc LOGIN; GRANT CONNECT ON DATABASE invoices TO invoices_cdc",
+    );
     let database = world.release("invoices");
     snapshots.check("released", admin, "status pgdb/invoices");
     snapshots.check("drop-by-the-wrong-name", admin, "drop pgdb/invoices --dry-run");

@@ -115,7 +115,9 @@ fn reworded(value: &Value) -> Value {
         Value::Array(items) => items.iter().map(reworded).collect(),
         Value::Object(fields) => fields
             .iter()
-            .map(|(name, value)| (name, if name == "message" { json!("Other words.") } else { reworded(value) }))
+            .map(|(name, value)| {
+                (name, if name == "message" { json!("Other words.") } else { reworded(value) })
+            })
             .collect(),
         other => other.clone(),
     }
