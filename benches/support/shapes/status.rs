@@ -24,7 +24,7 @@ pub const SHAPES: &[Shape] = &[
         count: 100,
         generate: tenants_in_an_outage,
         code: 1,
-        prints: |count| format!("{0} objects: 0 Ready, {0} not Ready, 0 Unknown", 2 * count),
+        prints: |count| format!("{0} objects: {0} not Ready", 2 * count),
     },
 ];
 

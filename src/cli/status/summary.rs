@@ -40,14 +40,22 @@ fn stoppages(Subject { object, report, .. }: &Subject) -> Vec<Stoppage> {
 
 /// Formats the last line, such as `58 objects: all Ready; 4 restarts blocked`. `doubts` fail the command whatever the objects say.
 pub(super) fn line(subjects: &[Subject], doubts: &[String]) -> String {
-    let count = |status| subjects.iter().filter(|subject| subject.report.ready == status).count();
-    let readiness = match (count(ConditionStatus::False), count(ConditionStatus::Unknown)) {
-        (0, 0) if subjects.len() == 1 => "Ready".to_owned(),
-        (0, 0) => "all Ready".to_owned(),
-        (unready, unknown) => {
-            format!("{} Ready, {unready} not Ready, {unknown} Unknown", count(ConditionStatus::True))
+    let states = [
+        (ConditionStatus::True, "Ready"),
+        (ConditionStatus::False, "not Ready"),
+        (ConditionStatus::Unknown, "Unknown"),
+    ];
+    let readiness = states.into_iter().filter_map(|(status, word)| {
+        match subjects.iter().filter(|subject| subject.report.ready == status).count() {
+            0 => None,
+            1 if subjects.len() == 1 => Some(word.to_owned()),
+            count if count == subjects.len() && status == ConditionStatus::True => {
+                Some("all Ready".to_owned())
+            }
+            count => Some(format!("{count} {word}")),
         }
-    };
+    });
+    let readiness = readiness.collect::<Vec<_>>().join(", ");
 
     let mut counts = BTreeMap::<Stoppage, usize>::new();
     for subject in subjects.iter().filter(|subject| subject.counts) {

@@ -120,7 +120,7 @@ fn list_is_brief_for_ready_objects_and_wait_names_its_cause(namespace: &str) {
          SecretContract {namespace}/absent is not Ready: SecretNotFound\n"
     );
     assert!(list.starts_with(&start), "{list}");
-    assert!(list.ends_with("\n4 objects: 3 Ready, 1 not Ready, 0 Unknown\n"), "{list}");
+    assert!(list.ends_with("\n4 objects: 3 Ready, 1 not Ready\n"), "{list}");
 
     let waited =
         covenant(cluster().kubeconfig(), &["status", "-n", namespace, "contract/absent", "--wait=2s"], "");

@@ -21,9 +21,17 @@ struct Users {
 #[test]
 #[ignore = "slow"]
 fn twenty_outputs_match_their_snapshots_and_no_fact_in_them_depends_on_a_message() {
-    let world = World::new("outputs");
+    let world = World::new("day");
     let [team, viewer, admin] =
         ["edit", "covenant-tenant-viewer", "cluster-admin"].map(|role| User::new(&world, role));
+    let account = format!("--serviceaccount={}:edit", world.lab.namespace);
+    world.kubectl_in_namespace(&[
+        "create",
+        "rolebinding",
+        "team",
+        "--clusterrole=covenant-contract-editor",
+        &account,
+    ]);
     let users = Users { team, viewer, admin };
     let mut snapshots = Snapshots::new(&world);
     world.kill();

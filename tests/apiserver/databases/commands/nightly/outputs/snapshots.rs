@@ -2,7 +2,7 @@
 
 use harness::lab::{DATABASE, INSTANCE, TENANT};
 use harness::world::World;
-use harness::{Finished as _, eventually_or, repository};
+use harness::{Finished as _, repository, wait_until_or};
 use regex::Regex;
 use serde_json::{Value, json};
 
@@ -36,9 +36,11 @@ impl<'a> Snapshots<'a> {
             std::fs::write(&file, printed()).unwrap();
         }
         let expected = std::fs::read_to_string(file).unwrap();
-        eventually_or(name, || (printed() == expected).then_some(()), || format!("\n{}", printed()));
+        // The length of the namespace's name moves the line breaks.
+        let matches = || printed().split_whitespace().eq(expected.split_whitespace());
+        wait_until_or(name, matches, || format!("\n{}", printed()));
 
-        if line.starts_with("status ") {
+        if line.starts_with("status ") && expected.ends_with("exit code 1\n") {
             self.shown.push((user, line));
         }
     }
@@ -52,8 +54,7 @@ impl<'a> Snapshots<'a> {
             (r"(?m)^  (Events|Warnings).*\n(    .*\n)*", ""),
             (r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", "0b5c3e1a-7d42-4f6e-9a10-3c8d2e5f7b91"),
             (r"\d{4}-\d\d-\d\dT[\d:.]+Z", "2027-01-09T09:00:00Z"),
-            (r"\b\d+[sm]( ago|\)| {2,}|\n)", "5s$1"),
-            (r"(\S) {2,}", "$1  "),
+            (r"\b\d+[sm](,| ago|\)| {2,}|\n)", "5s$1"),
         ] {
             text = Regex::new(pattern).unwrap().replace_all(&text, replacement).into_owned();
         }
