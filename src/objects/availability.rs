@@ -82,10 +82,16 @@ impl Database {
         matches!(self.availability(), Availability::Closed(MarkedForDrop | MalformedReservation | TakenOver))
     }
 
+    /// Whether the former team's password has ended. If the server refuses the new one, a restore may have brought it back.
+    pub(crate) fn is_revoked(&self) -> bool {
+        let is_refused = |it: &Condition| it.reason == DatabaseReason::CredentialRefused.as_str();
+        self.status.former_password.as_deref() == Some(REVOKED)
+            && !self.status.conditions.iter().any(is_refused)
+    }
+
     /// The Tenants whose teams may know a password that works, as `namespace/name`, the latest first. `tenant` is the bound one.
     pub(crate) fn password_holders(&self, tenant: Option<&Tenant>) -> Vec<String> {
-        let is_revoked =
-            self.release_of_holder().is_some() && self.status.former_password.as_deref() == Some(REVOKED);
+        let is_revoked = self.release_of_holder().is_some() && self.is_revoked();
         let mut holders = Vec::from_iter(self.tenant_name().filter(|_| !is_revoked && !self.is_held()));
 
         let former = if self.is_import() {
@@ -94,9 +100,11 @@ impl Database {
         } else {
             // Until a re-opening is recorded, the last release is still in `status.release`.
             let release = self.status.release.as_ref().filter(|_| self.tenant_ref.is_none());
-            let is_open = release.is_some() && self.status.former_password.as_deref() != Some(REVOKED);
+            let is_open = release.is_some() && !self.is_revoked();
             let last = release.or(self.status.last_release.as_ref()).and_then(|it| it.tenant_ref.as_ref());
-            last.filter(|_| is_open || self.needs_revocation(tenant))
+            // A Tenant's release records an inherited password, and erases the record of a revoked one.
+            let is_erased = self.release_of_holder().is_some() && self.status.former_password.is_none();
+            last.filter(|_| is_open || (!is_erased && self.needs_revocation(tenant)))
                 .map(|it| ObjectName::new(&it.namespace, &it.name))
         };
         holders.extend(former.map(|name| name.to_string()));

@@ -187,9 +187,9 @@ ready_reasons! {
         /// administrator allows it. That person can hand it back to a new Tenant of the same name, or re-open it for any
         /// Tenant. The message says whether the former password was revoked.
         Released: Degraded
-            => "to give the database to a new Tenant of the same name, use covenant hand-back; for any other Tenant, use \
-                covenant reopen (both need the RBAC verb reopen). Or delete the Database, but revoke its password \
-                first: with reclaimPolicy Retain, the data and the password stay on the server, and no object lists them",
+            => "if the team has left, a resource administrator (RBAC verb reopen) first revokes its password, which otherwise \
+                outlasts even the deletion of the Database. The data can then wait, or go to any Tenant with covenant reopen. \
+                If the Tenant was deleted by mistake, recreate it, and use covenant hand-back",
         /// False: the database is changing teams, and the former one may still reach the data: another role can connect or has
         /// a session, or the password is an imported one. Or its role has rights beyond the database. No Tenant can bind it or
         /// get its Secret meanwhile. It can still be revoked or dropped.
@@ -293,10 +293,9 @@ ready_reasons! {
         ProvisioningFailed: Degraded
             => "do what the message says, or ask the platform team to check the Database",
         /// False: the database no longer accepts the credentials in the Tenant's Secret: the password was changed or the
-        /// login was disabled on the server.
+        /// login was disabled on the server. Only the platform team can repair an import.
         CredentialRefused: Degraded
-            => "do what the message says; if the password is wrong and the database is not imported, use covenant revoke on \
-                the Tenant to set a new one",
+            => "if the password is wrong, the Tenant's team can set a new one with covenant revoke",
         /// False: the server's certificate cannot be verified with the host and CA in the Tenant's Secret, for example
         /// because the certificate or the CA has expired.
         ConnectionNotSecure: Degraded => "ask the platform team to correct the certificate or the CA of the Instance",

@@ -44,5 +44,5 @@ pub(super) const SCENES: &[Scene] = &[
     ),
     refuses("covenant scan shop.yaml", &["takes the key \"login\" of Secret \"mail\"", "1 error"])
         .under("A scan needs no cluster. It finds a key that a Pod needs, but that no manifest provides"),
-    shows("covenant status -A", &["4 Ready"]).under("In the cluster, everything is Ready"),
+    shows("covenant status -A", &["4 objects: all Ready"]).under("In the cluster, everything is Ready"),
 ];

@@ -11,7 +11,6 @@ use super::text::table;
 use crate::api::conditions::{Condition, DatabaseCondition};
 use crate::api::postgresql_database::access::{AccessKind, AccessList, RoleAccess};
 use crate::cli::view::DatabaseView;
-use crate::objects::REVOKED;
 
 /// The access to one Database. It names other teams, so no report on a Tenant has it.
 #[derive(Debug, Serialize)]
@@ -30,8 +29,7 @@ impl Audit {
         let status = &database.status;
         let tenant = related.tenant_of(database).ok().flatten();
         let password_holders = database.password_holders(tenant.as_deref());
-        let password_revoked =
-            password_holders.is_empty() && status.former_password.as_deref() == Some(REVOKED);
+        let password_revoked = password_holders.is_empty() && database.is_revoked();
 
         // Without the list, a second role may have an older password, unless the Tenant says that its rotation is complete.
         let is_complete =
@@ -62,7 +60,7 @@ impl Audit {
     /// Formats the list of access, below the other details.
     pub(super) fn text(&self, now: Timestamp) -> String {
         let Some(AccessList { roles, count }) = &self.access else {
-            return "  Access: unknown\n".to_owned();
+            return "  Access: unknown; covenant status pgi shows whether the server answers\n".to_owned();
         };
 
         let rows = roles.iter().map(|entry| {

@@ -14,11 +14,8 @@ use crate::cli::view::{DatabaseView, Target, TenantView};
 use crate::rules::facts::{Lookup, ReadFailure};
 use crate::scan::SecretName;
 
-/// Up to this many objects of a kind are read by name, which needs no permission to list them.
+/// Up to this many objects of a kind are read by name. So are more, if the user may not list them.
 const FEW: usize = 10;
-
-/// An object, `None` if it does not exist, or why it could not be read.
-pub(super) type Found<'a> = Result<Option<&'a Value>, ReadFailure>;
 
 #[derive(Default)]
 pub(super) struct Related {
@@ -60,19 +57,23 @@ impl Related {
     /// Reads `targets`, which are all of one kind.
     pub(super) fn add(&mut self, server: &Server, targets: BTreeSet<Target>) {
         let Some(kind) = targets.first().map(|first| first.kind) else { return };
-        if targets.len() <= FEW {
-            for target in targets {
-                let found = server.get(kind, target.namespace.as_deref(), &target.name);
-                self.objects.extend(found.transpose().map(|found| (target, found)));
-            }
-            return;
+        if targets.len() > FEW
+            && let Ok(all) = server.list(kind, None)
+        {
+            return self
+                .objects
+                .extend(all.into_iter().map(|object| (Target::of(kind, &object), Ok(object))));
         }
 
-        match server.list(kind, None) {
-            Ok(all) => {
-                self.objects.extend(all.into_iter().map(|object| (Target::of(kind, &object), Ok(object))))
-            }
-            Err(failure) => self.objects.extend(targets.into_iter().map(|target| (target, Err(failure)))),
+        // A failure in a namespace stands for its other objects too, so a team that may read none makes one request.
+        let mut failures = HashMap::new();
+        for target in targets {
+            let found = match failures.get(&target.namespace) {
+                Some(failure) => Err(*failure),
+                None => server.get(kind, target.namespace.as_deref(), &target.name),
+            };
+            failures.extend(found.as_ref().err().map(|failure| (target.namespace.clone(), *failure)));
+            self.objects.extend(found.transpose().map(|found| (target, found)));
         }
     }
 
@@ -92,7 +93,8 @@ impl Related {
         });
     }
 
-    pub(super) fn get(&self, target: Option<Target>) -> Found<'_> {
+    /// The object, `None` if it does not exist, or why it could not be read.
+    pub(super) fn get(&self, target: Option<Target>) -> Result<Option<&Value>, ReadFailure> {
         let found = target.and_then(|target| self.objects.get(&target));
         found.map(|found| found.as_ref().map_err(|failure| *failure)).transpose()
     }

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::advice::{self, Problem};
+use super::advice::{self, Problem, Remedy};
 use super::related::Related;
 use crate::api::Kind;
 use crate::api::conditions::{AccessReason, Condition, DatabaseCondition, PasswordChangeReason};
@@ -90,6 +90,13 @@ pub(super) fn unreported(kind: Kind, object: &Value, is_ready: bool, related: &R
         ),
     };
     own.into_iter().chain(of_database).collect()
+}
+
+/// What to do about `condition`, if it reports an unfinished revocation.
+pub(super) fn remedy(condition: &Condition) -> Option<Remedy> {
+    let step = "Covenant keeps trying, so you need not ask again. If this lasts, give the message to the platform team";
+    let is_revocation = condition.reason == PasswordChangeReason::RevocationPending.as_str();
+    is_revocation.then_some(Remedy { step, command: None, is_in_messages: false })
 }
 
 /// The problem for a `warning` that no condition gives.

@@ -35,5 +35,7 @@ pub(super) fn notes(database: &DatabaseView<'_>) -> Vec<String> {
         return Vec::new();
     }
     let [cancel, finish] = ways_on(&database.target.name, database.object);
-    vec![format!("{}. {cancel}", state(database.reports_closure())), finish]
+    let cause = "a drop was requested, but the Database was not deleted, as after an interruption. A resource \
+                 administrator must cancel or finish it";
+    vec![format!("{cause}. {}. {cancel}", state(database.reports_closure())), finish]
 }

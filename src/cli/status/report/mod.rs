@@ -20,7 +20,6 @@ use crate::api::{Kind, raw};
 use crate::cli::json::{conditions, generation, is_deleting, name_of};
 use crate::cli::view::{DatabaseView, Target, TenantView, status_of};
 use crate::cli::words;
-use crate::objects::REVOKED;
 use crate::rules::commands::spec_errors;
 use crate::rules::secret_contract::state::{counts, has_note, message_of_findings};
 
@@ -204,7 +203,7 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
                 reason: condition.reason.clone(),
                 counts_for_ready: false,
                 faults: vec![condition.message.clone()],
-                remedy: None,
+                remedy: revocation::remedy(condition),
             });
         }
     }
@@ -271,7 +270,7 @@ fn best_step(
         return "give the message to the platform team; Covenant never changes the password of an imported database";
     }
     let is_released = condition.reason == DatabaseReason::Released.as_str();
-    if is_released && DatabaseView::of(object).status.former_password.as_deref() == Some(REVOKED) {
+    if is_released && DatabaseView::of(object).is_revoked() {
         return "to give the database to a new Tenant of the same name, use covenant hand-back; for any other Tenant, use \
                 covenant reopen (both need the RBAC verb reopen)";
     }

@@ -39,7 +39,7 @@ fn remedy_offers_the_database_back_before_the_alternatives() {
 
 #[test]
 fn a_refused_password_is_not_to_be_revoked_if_it_is_imported() {
-    for (is_import, part) in [(false, "use covenant revoke"), (true, "to the platform team")] {
+    for (is_import, part) in [(false, "with covenant revoke"), (true, "to the platform team")] {
         let ready = serde_json::json!({"type": "Ready", "status": "False", "reason": "CredentialRefused"});
         let tenant = serde_json::json!({"status": {"imported": is_import, "conditions": [ready]}});
 

@@ -51,6 +51,7 @@ fn the_table_names_each_team_that_may_know_a_password() {
     for (object, tenants, age) in [
         (released.clone(), "old/db", "9d"),
         (revoked(&released), "old/db", "revoked"),
+        (revoked(&released).with("LoginVerified", "False", "CredentialRefused", ""), "old/db", "9d"),
         (released.set("spec", "tenantRef", json!(null)), "old/db", "9d"),
         (
             inherited.clone().set("metadata", "annotations", json!({DROP_REQUESTED_ANNOTATION: ""})),
@@ -60,6 +61,15 @@ fn the_table_names_each_team_that_may_know_a_password() {
         (inherited.set("spec", "tenantRef", new.clone()), "new/db,old/db", "9d"),
         (revoked(&reopened), "-", "revoked"),
         (revoked(&reopened).set("spec", "tenantRef", new.clone()), "new/db", "9d"),
+        (
+            reopened.set("spec", "tenantRef", new.clone()).set(
+                "status",
+                "release",
+                json!({"tenantRef": new}),
+            ),
+            "new/db",
+            "9d",
+        ),
         (import.clone(), "old/db", "unknown"),
         (
             import.set("spec", "tenantRef", new).failing("FormerAccessRemains", "It is held."),

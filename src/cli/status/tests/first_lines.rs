@@ -134,7 +134,9 @@ fn conditions_that_are_true_when_wrong_are_problems_beside_ready() {
             assert_eq!((report.is_ready(), report.problems.len()), (is_ready, if is_ready { 1 } else { 2 }));
             let expected = json!({"condition": type_, "status": "True", "reason": reason, "countsForReady": false,
                 "faults": ["Why."], "remedy": null});
-            assert_eq!(json!(report.problems.last()), expected);
+            let mut problem = json!(report.problems.last());
+            assert_eq!(problem["remedy"].take().is_string(), reason == "RevocationPending");
+            assert_eq!(problem, expected);
         }
     }
 }
@@ -146,7 +148,8 @@ fn a_revocation_is_stated_once_and_stays_in_the_notes_for_programs() {
         reported.output(Some(&[])),
         format!(
             "PostgreSQLTenant shop/orders{OPEN}\n  It is Ready\n  PasswordChangePending is True (RevocationPending); it \
-             does not affect Ready\n    {NOT_REVOKED}\n"
+             does not affect Ready\n    {NOT_REVOKED}\n    → Covenant keeps trying, so you need not ask again. If this lasts, \
+             give the message to the\n      platform team\n"
         )
     );
     for object in [reported, tenant().asking("1")] {

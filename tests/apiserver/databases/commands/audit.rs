@@ -125,6 +125,20 @@ fn let_roles_in_by_hand(world: &World, admin: &User) {
     assert_eq!(["nested", "exporter", "apart"].map(logs_in), [true, true, false]);
     admin.output("status pgdb/shop").assert_prints(r#"    "a\" Note: \u{1b}[2J\nb"  Other  "#);
 
+    let first = world.lab.until_reason(DATABASE, &world.provision_database("blog"), "Bound");
+    assert_eq!(
+        first["status"]["access"]["roles"][1]["role"], "exporter",
+        "the check that admits it lists it"
+    );
+
+    world.sql("postgres", "GRANT CONNECT ON DATABASE blog TO reports");
+    world.restart_controllers();
+    let team = format!("{}/reports", world.lab.namespace);
+    world.lab.until(DATABASE, &world.database_of("blog"), "with the team of another role", |blog| {
+        let mut roles = blog["status"]["access"]["roles"].as_array().into_iter().flatten();
+        roles.any(|entry| entry["kind"] == "Other" && entry["tenant"] == *team)
+    });
+
     let many = "DO $$BEGIN FOR n IN 1..1000 LOOP EXECUTE format('CREATE ROLE r%s LOGIN IN ROLE night', n); END LOOP; END$$";
     world.sql("postgres", many);
     world.restart_controllers();
@@ -144,7 +158,7 @@ fn leave(world: &World, admin: &User, login: &Value) {
     let database = world.release("shop");
     assert!(world.logs_in(login));
     assert_eq!(details(admin)["passwordHolders"], json!([team]));
-    admin.run("status pgdb/shop", 1, "revoke its password");
+    admin.run("status pgdb/shop", 1, "revokes its password");
 
     admin.run(&format!("revoke pgdb/{database} --yes"), 0, "no longer works");
     assert!(!world.logs_in(login));
@@ -155,6 +169,6 @@ fn leave(world: &World, admin: &User, login: &Value) {
     world.server.stop().unwrap();
     world.restart_controllers();
     world.lab.until(DATABASE, &database, "unknown", |it| it["status"]["access"].is_null());
-    admin.run("status pgdb/shop", 1, "  Access: unknown\n");
+    admin.run("status pgdb/shop", 1, "  Access: unknown;");
     assert!(world.lab.get(TENANT, "reports")["status"]["access"].is_null());
 }

@@ -9,7 +9,9 @@ use crate::controller::database::backend::pool::Connection;
 use crate::controller::database::backend::worker::Worker;
 use crate::controller::database::backend::worker::stop::Stop;
 use crate::controller::database::binding::Verification;
+use crate::controller::database::credentials::Credential;
 use crate::controller::database::grants::open_schema;
+use crate::controller::database::ownership::Ownership;
 use crate::controller::database::server::ConnectRole;
 use crate::objects::Database;
 
@@ -48,6 +50,8 @@ impl Worker<'_> {
     pub(super) async fn follow_connect_role(
         &self,
         connection: &mut Connection<'_>,
+        credential: &Credential,
+        ownership: &Ownership,
         dismissal: Result<(), Stop>,
         verification: Verification,
     ) -> Verification {
@@ -61,7 +65,7 @@ impl Worker<'_> {
         let mut note = None;
         if let Some(role) = wanted
             && recorded == wanted
-            && let Err(stop) = self.admit_connect_role(connection, role).await
+            && let Err(stop) = self.admit_connect_role(connection, credential, ownership, role).await
         {
             note =
                 Some(format!("The Instance's connectRole {role:?} has no CONNECT yet: {}", stop.message()));
@@ -71,7 +75,13 @@ impl Worker<'_> {
 
     /// Grants CONNECT to `role`, the Instance's `connectRole`, unless that would also let it create objects. A role that cannot
     /// be used at all is skipped here, and reported on the Instance.
-    async fn admit_connect_role(&self, connection: &mut Connection<'_>, role: &str) -> Result<(), Stop> {
+    async fn admit_connect_role(
+        &self,
+        connection: &mut Connection<'_>,
+        credential: &Credential,
+        ownership: &Ownership,
+        role: &str,
+    ) -> Result<(), Stop> {
         let Database { database, login_role: owner, .. } = self.database;
         let access = connection.access.clone();
         let session = match connection.login_session() {
@@ -101,6 +111,10 @@ impl Worker<'_> {
             ChangeKind::ConnectGranted,
             format!("Let role {role:?} connect to database {database:?}"),
         );
+
+        // The list of access was read before the grant. Without a session, it becomes unknown.
+        let _ = connection.admin_session().await;
+        self.record_exposure(connection, credential, ownership).await;
         Ok(())
     }
 }

@@ -97,9 +97,9 @@ fn access_list(planner: &Planner<'_>, database: &Database) -> Option<AccessList>
     for entry in &mut list.roles {
         entry.tenant = match (AccessKind::from_word(&entry.kind), &entry.role) {
             (Some(AccessKind::Login | AccessKind::FormerLogin), _) => holder(database),
-            (Some(AccessKind::Guest), Some(role)) => {
+            (_, Some(role)) => {
                 let mut named = graph.databases_by(Link::claim(&database.instance, ClaimKind::Role, role));
-                named.find(|guest| guest.status.identity.is_some()).and_then(holder)
+                named.find(|owner| owner.status.identity.is_some()).and_then(holder)
             }
             _ => None,
         };

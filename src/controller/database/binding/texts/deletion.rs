@@ -36,7 +36,7 @@ pub(in super::super) fn with_drop_warning(awaits_drop: bool, message: &str) -> S
 /// command, so nothing is appended if it already has one.
 pub(super) fn with_abandon_command(message: &str, database: &Database) -> String {
     let command = format!(
-        "{message} That needs RBAC verb reopen: kubectl annotate pgdb {} {}=true",
+        "{message} A resource administrator can run: kubectl annotate pgdb {} {}=true",
         database.metadata.name,
         names::ABANDON_ANNOTATION
     );
