@@ -6,7 +6,6 @@ mod deletion;
 mod grants;
 mod name;
 mod read;
-pub(crate) mod reported;
 mod requests;
 mod reservation;
 mod status;

@@ -11,7 +11,7 @@ use crate::api::{names, raw};
 use crate::cli::json::conditions;
 use crate::cli::view::{DatabaseView, Target};
 use crate::format::shell::quote;
-use crate::objects::reported;
+use crate::rules::reported;
 use crate::rules::restart_advice;
 
 /// The reasons whose remedy is a restart.

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::events::age;
 use super::related::Related;
-use super::text::table;
+use super::table::table;
 use crate::api::conditions::{Condition, DatabaseCondition};
 use crate::api::postgresql_database::access::{AccessKind, AccessList, RoleAccess};
 use crate::cli::view::DatabaseView;

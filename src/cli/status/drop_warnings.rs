@@ -14,7 +14,8 @@ use crate::api::stored_phrases::DROP_PENDING;
 use crate::api::{Kind, raw};
 use crate::cli::json::conditions;
 use crate::cli::view::{DatabaseView, TenantView};
-use crate::objects::{Effect, reported};
+use crate::objects::Effect;
+use crate::rules::reported;
 
 const UNCONFIRMED_POLICY: &str = "the Database cannot be read, so the reclaim policy may be outdated; if it has become \
     Delete, this deletion drops the data. If you need the data, ask the platform team to check the policy before the \

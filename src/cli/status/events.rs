@@ -15,8 +15,8 @@ use crate::cli::exit::printable;
 use crate::cli::json::{conditions, text_at, uid};
 use crate::cli::layout::{Style, fault};
 use crate::cli::server::Server;
-use crate::objects::reported;
 use crate::rules::facts::ReadFailure;
+use crate::rules::reported;
 
 /// The maximum number of Events to print per object.
 const SHOWN: usize = 5;

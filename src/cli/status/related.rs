@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use serde_json::Value;
 
-use super::subject::Subject;
 use crate::api::Kind;
 use crate::api::postgresql_database::access::AccessKind;
 use crate::cli::json::namespace_of;
@@ -27,18 +26,18 @@ pub(super) struct Related {
 }
 
 impl Related {
-    /// `namespace` is that of the Tenants among `subjects`, or `None` for all.
-    pub(super) fn read(server: &Server, subjects: &[Subject], namespace: Option<&str>) -> Self {
-        let of_kind = |kind| subjects.iter().filter(move |subject| subject.kind == kind);
-        let tenants: Vec<_> = of_kind(Kind::PostgreSQLTenant).map(|it| TenantView::of(&it.object)).collect();
-        let databases: Vec<_> =
-            of_kind(Kind::PostgreSQLDatabase).map(|it| DatabaseView::of(&it.object)).collect();
+    /// Each of `subjects` has its kind, and whether it was named. `namespace` is that of their Tenants, or `None` for all.
+    pub(super) fn read(server: &Server, subjects: &[(Kind, &Value, bool)], namespace: Option<&str>) -> Self {
+        let of_kind = |kind| subjects.iter().filter(move |it| it.0 == kind).map(|it| it.1);
+        let tenants: Vec<_> = of_kind(Kind::PostgreSQLTenant).map(TenantView::of).collect();
+        let databases: Vec<_> = of_kind(Kind::PostgreSQLDatabase).map(DatabaseView::of).collect();
 
         let mut related = Self::default();
         related.add(server, tenants.iter().filter_map(TenantView::database_target).collect());
         related.add(server, databases.iter().filter_map(DatabaseView::holder).collect());
-        let named = subjects.iter().filter(|subject| subject.is_named);
-        related.add(server, named.filter_map(|it| related.instance_of(it.kind, &it.object)).collect());
+        let named = subjects.iter().filter(|(_, _, is_named)| *is_named);
+        related
+            .add(server, named.filter_map(|(kind, object, _)| related.instance_of(*kind, object)).collect());
         related.add_secrets(server, tenants.iter().filter_map(secret_of).collect(), namespace);
 
         let mut roles =

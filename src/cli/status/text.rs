@@ -8,6 +8,7 @@ use super::advice::{Remedy, wait_for_controller};
 use super::details::Details;
 use super::headline;
 use super::report::Report;
+use super::table::table;
 use crate::api::conditions::{DatabaseCondition, READY};
 use crate::api::stored_phrases::{NOTE_SEPARATOR, without_drop_warning};
 use crate::cli::exit::printable;
@@ -121,30 +122,6 @@ pub(super) fn inventory(databases: &[&Report], now: Timestamp) -> String {
 
     rows.sort();
     table(["DATABASE", "SERVER", "TENANT", "STATUS", "PASSWORD-AGE", "NAME"], rows, 0)
-}
-
-/// Like kubectl's, the rows are never wrapped.
-pub(super) fn table<const N: usize>(
-    titles: [&str; N],
-    rows: impl IntoIterator<Item = [String; N]>,
-    indentation: usize,
-) -> String {
-    let rows = rows.into_iter().map(|row| row.map(|cell| printable(&cell)));
-    let rows: Vec<_> = [titles.map(str::to_owned)].into_iter().chain(rows).collect();
-
-    let mut widths = [0; N];
-    for row in &rows {
-        for (width, cell) in widths.iter_mut().zip(row) {
-            *width = cell.chars().count().max(*width);
-        }
-    }
-
-    let mut text = String::new();
-    for row in &rows {
-        let cells: Vec<_> = row.iter().zip(widths).map(|(cell, width)| format!("{cell:width$}")).collect();
-        let _ = writeln!(text, "{:indentation$}{}", "", cells.join("  ").trim_end());
-    }
-    text
 }
 
 fn message_lines(message: &str, indentation: usize, style: Style) -> String {

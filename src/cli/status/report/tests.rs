@@ -1,8 +1,10 @@
 //! Tests which problems and next steps a report shows.
 
+use super::remedies::next_step;
 use super::*;
-use crate::api::conditions::{DatabaseReason, InstanceReason};
+use crate::api::conditions::{DatabaseReason, InstanceReason, WorkloadFindingReason};
 use crate::api::stored_phrases::DROP_PENDING;
+use crate::cli::status::advice::Remedy;
 
 #[test]
 fn every_reason_that_is_not_true_has_a_next_step() {

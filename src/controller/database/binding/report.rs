@@ -15,8 +15,9 @@ use crate::api::phases::{DatabasePhase, InstancePhase, TenantPhase};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_instance::PostgreSQLInstanceStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
-use crate::objects::{Database, Instance, Metadata, Tenant, reported};
+use crate::objects::{Database, Instance, Metadata, Tenant};
 use crate::rules::conditions::{Wanted, merged, same_ignoring_time};
+use crate::rules::reported;
 
 pub(super) const LOGIN_VERIFIED: &str = DatabaseCondition::LoginVerified.as_str();
 

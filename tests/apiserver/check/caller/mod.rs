@@ -117,9 +117,13 @@ fn list_is_brief_for_ready_objects_and_wait_names_its_cause(namespace: &str) {
     let list = covenant(cluster().kubeconfig(), &["status", "-n", namespace, "contracts"], "").out;
     let start = format!(
         "SecretContract {namespace}/fine-1 is Ready\nSecretContract {namespace}/fine-2 is Ready\n\n\
-         SecretContract {namespace}/absent is not Ready: SecretNotFound\n"
+         SecretContract {namespace}/web is Ready, but "
     );
     assert!(list.starts_with(&start), "{list}");
+    assert!(
+        list.contains(&format!("\n\nSecretContract {namespace}/absent is not Ready: SecretNotFound\n")),
+        "{list}"
+    );
     assert!(list.ends_with("\n4 objects: 3 Ready, 1 not Ready\n"), "{list}");
 
     let waited =

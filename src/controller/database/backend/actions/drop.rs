@@ -19,9 +19,10 @@ use crate::controller::database::duties::{
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::{PgError, PgErrorKind, Session};
 use crate::controller::database::server::{drop_name, twin_name};
-use crate::objects::{Database, reported};
+use crate::objects::Database;
 use crate::process::clock;
 use crate::rules::conditions::{Wanted, merged};
+use crate::rules::reported;
 
 impl Worker<'_> {
     /// Records the start of the drop in the Database's status. Fails if the Database has changed since it was read.

@@ -12,7 +12,8 @@ use crate::controller::database::binding::index::Link;
 use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Operation, Status, Step, StepName};
-use crate::objects::{Database, reported};
+use crate::objects::Database;
+use crate::rules::reported;
 
 /// Plans the write of `status.duplicateOf` for an import that a controller before 0.2.0 has refused. It must precede the first
 /// check, which would accept the import if the other Database's Instance cannot be used.

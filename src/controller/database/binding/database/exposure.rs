@@ -5,7 +5,8 @@ use crate::api::conditions::{AccessReason, Condition, DatabaseCondition, Databas
 use crate::api::stored_phrases::OTHER_ROLES_UNKNOWN;
 use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::server::{AccessWarning, Exposure};
-use crate::objects::{Database, reported};
+use crate::objects::Database;
+use crate::rules::reported;
 
 /// The warnings of an Available or Bound Database about access that Covenant has not granted. The caller adds the one about
 /// PUBLIC.

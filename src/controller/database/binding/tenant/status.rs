@@ -13,7 +13,8 @@ use crate::controller::database::binding::observation::{Delivery, Observation, S
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, Step, StepName};
 use crate::controller::database::binding::{pending, texts};
-use crate::objects::{Database, reported};
+use crate::objects::Database;
+use crate::rules::reported;
 
 /// Plans for a correctly bound Tenant: updates its Secret if that is due, and otherwise writes its status. Requeues with a
 /// backoff if the Secret could not be checked, or still has a password that was replaced.

@@ -3,11 +3,11 @@
 
 use jiff::Timestamp;
 
-use super::Database;
+use super::commands;
+use super::conditions::{Wanted, merged};
 use crate::api::conditions::{AccessReason, Condition, ConditionStatus, DatabaseCondition, READY};
 use crate::api::stored_phrases::{self as phrases, DROP_PENDING, without_drop_warning};
-use crate::rules::commands;
-use crate::rules::conditions::{Wanted, merged};
+use crate::objects::Database;
 
 const QUALIFIERS: [(DatabaseCondition, &str); 2] = [
     (DatabaseCondition::DropPending, DROP_PENDING),
