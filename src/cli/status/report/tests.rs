@@ -1,8 +1,10 @@
 //! Tests which problems and next steps a report shows.
 
+use super::remedies::next_step;
 use super::*;
-use crate::api::conditions::{DatabaseReason, InstanceReason};
+use crate::api::conditions::{DatabaseReason, InstanceReason, WorkloadFindingReason};
 use crate::api::stored_phrases::DROP_PENDING;
+use crate::cli::status::advice::Remedy;
 
 #[test]
 fn every_reason_that_is_not_true_has_a_next_step() {
@@ -39,7 +41,7 @@ fn remedy_offers_the_database_back_before_the_alternatives() {
 
 #[test]
 fn a_refused_password_is_not_to_be_revoked_if_it_is_imported() {
-    for (is_import, part) in [(false, "use covenant revoke"), (true, "to the platform team")] {
+    for (is_import, part) in [(false, "with covenant revoke"), (true, "to the platform team")] {
         let ready = serde_json::json!({"type": "Ready", "status": "False", "reason": "CredentialRefused"});
         let tenant = serde_json::json!({"status": {"imported": is_import, "conditions": [ready]}});
 
@@ -170,7 +172,8 @@ fn advice_about_the_controller_assumes_no_namespace() {
 
     let deployment = include_str!("../../../../manifests/controller/deployment.yaml");
     let (metadata, _) = deployment.split_once("\nspec:").unwrap();
-    for remedy in [of_log, &advice::check_controller()] {
+    let deleted = serde_json::json!({"metadata": {"deletionTimestamp": "then", "finalizers": [crate::api::names::TENANT_FINALIZER]}});
+    for remedy in [of_log, &advice::waiting_deletion(&deleted).unwrap().remedy.unwrap()] {
         let selector =
             remedy.command.as_ref().unwrap().strip_prefix("kubectl get deployment -A -l ").unwrap();
         assert!(selector.split(',').all(|label| metadata.contains(&label.replace('=', ": "))), "{selector}");

@@ -47,7 +47,7 @@ fn status_and_check_agree_with_the_controller() {
     let target = ["status", "--namespace", namespace, "sctr/web"];
     let unseen = covenant(admin, &target, "");
     assert_eq!(unseen.code, 1);
-    assert_contains(&unseen.out, &["has not been evaluated yet", "kubectl get deployment -A"]);
+    assert_contains(&unseen.out, &["has not been evaluated yet", " --wait 1m"]);
 
     let controller = Controller::ready_in(namespace);
     let object = ["secretcontracts", namespace, "web"];
@@ -117,10 +117,14 @@ fn list_is_brief_for_ready_objects_and_wait_names_its_cause(namespace: &str) {
     let list = covenant(cluster().kubeconfig(), &["status", "-n", namespace, "contracts"], "").out;
     let start = format!(
         "SecretContract {namespace}/fine-1 is Ready\nSecretContract {namespace}/fine-2 is Ready\n\n\
-         SecretContract {namespace}/absent is not Ready: SecretNotFound\n"
+         SecretContract {namespace}/web is Ready, but "
     );
     assert!(list.starts_with(&start), "{list}");
-    assert!(list.ends_with("\n4 objects: 3 Ready, 1 not Ready, 0 Unknown\n"), "{list}");
+    assert!(
+        list.contains(&format!("\n\nSecretContract {namespace}/absent is not Ready: SecretNotFound\n")),
+        "{list}"
+    );
+    assert!(list.ends_with("\n4 objects: 3 Ready, 1 not Ready\n"), "{list}");
 
     let waited =
         covenant(cluster().kubeconfig(), &["status", "-n", namespace, "contract/absent", "--wait=2s"], "");
