@@ -234,7 +234,7 @@ fn consumers<'a>(row: &'a Row<'_>) -> BTreeMap<(Keys<'a>, bool), Vec<Consumer<'a
         for ((container, pulls), keys) in containers {
             let same = consumers.entry((keys, pulls)).or_default();
             match same.last_mut() {
-                Some((last, containers)) if std::ptr::eq(*last, *user) => containers.extend(container),
+                Some((last, containers)) if last.object.id == user.object.id => containers.extend(container),
                 _ => same.push((user, Vec::from_iter(container))),
             }
         }

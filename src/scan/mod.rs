@@ -34,6 +34,7 @@ pub(crate) mod roots;
 mod similar;
 pub(crate) mod sops;
 pub(crate) mod template;
+pub(crate) mod topology;
 pub(crate) mod unknown;
 
 use std::fmt;
@@ -141,13 +142,13 @@ impl ObjectRef {
     }
 
     /// The object's API group, kind, namespace and name. Manifests with the same identity define the same object.
-    fn identity(&self) -> Identity {
+    pub(crate) fn identity(&self) -> Identity {
         [self.group(), &self.kind, &self.namespace, &self.name].map(str::to_owned)
     }
 }
 
 /// An object's API group, kind, namespace and name.
-type Identity = [String; 4];
+pub(crate) type Identity = [String; 4];
 
 /// Formats the reference as `Deployment "web"`, without the namespace.
 impl fmt::Display for ObjectRef {

@@ -9,14 +9,14 @@ use crate::api::{Kind, crd, raw};
 use crate::cli::input::object::Object;
 use crate::rules;
 use crate::rules::finding::{Finding, Findings, Severity};
-use crate::rules::world::Objects;
+use crate::rules::world::World;
 
 /// The errors that the update would have beyond the `known` ones if `old` were in use. Empty if `old` has a status.
 pub(super) fn refusals(
     kind: Kind,
     new: &Value,
     mut old: Value,
-    claims: &Objects,
+    claims: &dyn World,
     known: &Findings,
 ) -> Findings {
     let has_status = raw::field(Some(&old), "status").is_some_and(|status| *status != crd::default_status());

@@ -1,6 +1,7 @@
 //! Warns about values that do not reach a contract's Secret: Flux empties them, or an ExternalSecret's template drops them.
 
-use super::contract_source::ContractSource;
+use super::input_secret::{InputSecret, Writer};
+use super::manifest::Purpose;
 use super::report::Finding;
 use crate::api::conditions::{ConditionStatus, ContractCondition};
 use crate::cli::input::object::Object;
@@ -14,9 +15,9 @@ use crate::scan::{ScanReason, steps, template};
 pub(super) const EMPTIED_BY_FLUX: &str = "covenant.internal/emptied-by-flux-";
 
 /// Keeps a contract from being Ready with a value that has lost a part. Flux may refuse to apply the Secret instead. What is
-/// wrong with the rest of the value stays an error. Returns whether that has changed `facts`.
-pub(super) fn withhold_ready(facts: &mut ContractFacts, judge: impl Fn(&ContractFacts) -> Report) -> bool {
-    let Lookup::Found(secret) = &facts.secret else { return false };
+/// wrong with the rest of the value stays an error.
+pub(super) fn withhold_ready(facts: &mut ContractFacts, judge: impl Fn(&ContractFacts) -> Report) {
+    let Lookup::Found(secret) = &facts.secret else { return };
     let fails = || {
         judge(facts).verdict(ContractCondition::Ready).is_some_and(|it| it.status == ConditionStatus::False)
     };
@@ -26,19 +27,18 @@ pub(super) fn withhold_ready(facts: &mut ContractFacts, judge: impl Fn(&Contract
         facts.made_by = Some("Flux's postBuild".to_owned());
         facts.secret = Lookup::NotInInput;
     }
-    is_withheld
 }
 
-pub(super) fn warnings(
-    ContractSource { contract, namespace, facts, .. }: ContractSource<'_>,
-) -> Vec<Finding> {
+pub(super) fn warnings(secret: &InputSecret<'_>) -> Vec<Finding> {
     let mut findings = Vec::new();
-    for maker in facts.makers(namespace, contract.secret_name.unwrap_or_default()) {
-        let Some(fact) = facts.get(&maker.object.kind, namespace, &maker.object.name) else { continue };
-        findings.extend(emptied_values(&fact.object));
+    for Writer { manifest, maker, .. } in
+        secret.writers.iter().filter(|it| it.manifest.purpose == Purpose::Fact)
+    {
+        let object = manifest.object();
+        findings.extend(emptied_values(object));
 
-        if let Some(message) = template::unread_values(&fact.object.value, &maker.object) {
-            let place = fact.object.place_of(steps(template::TEMPLATE).into_iter().flatten());
+        if let Some(message) = template::unread_values(&object.value, &maker.object) {
+            let place = object.place_of(steps(template::TEMPLATE).into_iter().flatten());
             let reason = ScanReason::MakerFieldIgnored.as_str();
             findings.push(
                 Finding::new(Severity::Warning, reason, &message.summary, &message.remedy).in_place(&place),

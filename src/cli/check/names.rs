@@ -29,11 +29,6 @@ impl Names {
         candidates.extend(neighbours(&self.backwards, &reversed(&name)).map(reversed));
         suggestion::nearest(&name, candidates.iter().map(String::as_str)).map(str::to_owned)
     }
-
-    pub(crate) fn starting_with(&self, prefix: &str) -> impl Iterator<Item = &String> {
-        let from_prefix = self.forwards.range::<str, _>((Included(prefix), Unbounded));
-        from_prefix.take_while(move |name| name.starts_with(prefix))
-    }
 }
 
 fn neighbours<'a>(names: &'a BTreeSet<String>, name: &str) -> impl Iterator<Item = &'a str> {

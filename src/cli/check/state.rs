@@ -9,7 +9,7 @@ use crate::rules::secret_contract::state::{self, Report};
 
 /// Copies a contract's conditions and findings from `report` into `entry`. Unlike in the contract's status, long lists are
 /// not truncated.
-pub(crate) fn describe(entry: &mut Entry, report: &Report, source: ContractSource<'_>, strict: bool) {
+pub(crate) fn describe(entry: &mut Entry, report: &Report, source: ContractSource<'_, '_>, strict: bool) {
     entry.ready = report.verdict(ContractCondition::Ready).map(|ready| ready.status);
     for (condition, verdict) in &report.conditions {
         let status = verdict.status;
@@ -62,7 +62,7 @@ fn workload_finding(found: &state::WorkloadFinding) -> WorkloadFinding {
 }
 
 /// Converts the informational notes in `report` to findings.
-fn notes(report: &Report, source: ContractSource<'_>) -> Vec<Finding> {
+fn notes(report: &Report, source: ContractSource<'_, '_>) -> Vec<Finding> {
     let note = |(condition, note): &(ContractCondition, String)| {
         let verdict = report.verdict(*condition)?;
         let part =
@@ -76,7 +76,7 @@ fn notes(report: &Report, source: ContractSource<'_>) -> Vec<Finding> {
 /// invalid or unsupported, because other findings report that.
 ///
 /// If `strict` is set and Ready is Unknown, adds an error to `entry.findings` instead.
-fn unknown(entry: &mut Entry, report: &Report, source: ContractSource<'_>, strict: bool) {
+fn unknown(entry: &mut Entry, report: &Report, source: ContractSource<'_, '_>, strict: bool) {
     let Some(ready) = report.verdict(ContractCondition::Ready) else { return };
     let is_evaluated = !matches!(ready.reason, ContractReason::NotSupported | ContractReason::InvalidSpec);
     let unknowns = if is_evaluated { source.unknowns(report) } else { Vec::new() };

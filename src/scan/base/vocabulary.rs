@@ -91,7 +91,7 @@ impl<'a> Spellings<'a> {
 
 /// The established text that `written` may be a typo of. It must occur in the environment of `root`.
 fn meant<'a>(root: &Root, written: &str, established: &Established<'a>) -> Option<&'a str> {
-    let is_in_reach = |holder: &&Root| std::ptr::eq(root, *holder) || root.borrows_from(holder);
+    let is_in_reach = |holder: &&Root| root.sees(holder);
     let mut similar = established.iter().filter(|(text, _)| is_typo(written, text));
     similar.find(|(_, holders)| holders.iter().any(is_in_reach)).map(|(text, _)| *text)
 }

@@ -35,7 +35,7 @@ fn check_secret(scope: &Scope<'_>, row: &Row<'_>) -> Option<Finding> {
 
 /// Whether something outside this root may make the Secret. Nothing orders that, so the Secret may be there in time.
 fn may_come_from_elsewhere(scope: &Scope<'_>, row: &Row<'_>) -> bool {
-    let mut others = scope.roots.iter().filter(|other| !std::ptr::eq(*other, scope.root));
+    let mut others = scope.roots.iter().filter(|other| other.index != scope.root.index);
     scope.facts.is_declared(row.secret)
         || scope.facts.is_presumed(row.secret)
         || others

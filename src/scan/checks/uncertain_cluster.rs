@@ -19,7 +19,7 @@ pub(super) fn check(&Scope { root, change, .. }: &Scope<'_>, row: &Row<'_>) -> V
     let summary = format!("{lender} makes {}, but {cause}", needed(row, user));
     let remedy = format!(
         "make sure that each cluster gets the Secret with the keys in use, {}",
-        root.way_to_certainty("scan", cause)
+        cause.way_to_certainty("scan", root.placement())
     );
     vec![Finding::note(ScanReason::ClusterUncertain, &user.object, summary, &remedy).about(row.secret, None)]
 }

@@ -5,14 +5,15 @@ use std::collections::{BTreeSet, HashMap};
 use super::Root;
 use crate::rules::injection::{Contract, Owner};
 use crate::scan::SecretName;
+use crate::scan::topology::ByRoot;
 
 /// Injects environment variables into the workloads of each root. A root uses its own SecretContracts, and those of other
 /// roots that can be applied to the same cluster.
-pub(super) fn lend(roots: &mut [Root]) {
+pub(super) fn lend(roots: &mut ByRoot<Root>) {
     let index = Index::new(roots);
-    let borrowed: Vec<_> = roots.iter().map(|root| index.borrowed_by(root)).collect();
+    let borrowed: Vec<_> = roots.values().map(|root| index.borrowed_by(root)).collect();
 
-    for (root, borrowed) in roots.iter_mut().zip(borrowed) {
+    for (root, borrowed) in roots.values_mut().zip(borrowed) {
         for (name, contract) in borrowed {
             root.estate.facts.injection.borrow_contract(name, contract);
         }
@@ -29,9 +30,9 @@ struct Index<'a> {
 }
 
 impl<'a> Index<'a> {
-    fn new(roots: &'a [Root]) -> Self {
+    fn new(roots: &'a ByRoot<Root>) -> Self {
         let mut index = Self::default();
-        for root in roots {
+        for root in roots.values() {
             for (namespace, contracts) in &root.facts().injection.contracts {
                 for (name, contract) in contracts {
                     index.by_name.entry((namespace, name)).or_default().push((root, contract));

@@ -1,42 +1,29 @@
-//! Scans a repository that has several roots. A *root* is a set of manifests that is applied as one unit: an overlay, a Flux
-//! Kustomization, an Argo CD Application or a folder of plain manifests. A *maker* is an object that creates a Secret or
-//! merges keys into it, such as an ExternalSecret.
+//! Scans a repository that has several roots. A *maker* is an object that creates a Secret or merges keys into it, such as an
+//! ExternalSecret.
 //!
-//! Each root is evaluated separately. If it uses a Secret that it does not create, it *borrows* the makers from the other
-//! roots that can be in the same cluster. That excludes roots that define the same objects (see `inventory`), roots of
-//! another `environment`, and *stray* roots, which do not seem to be applied anywhere. `per_cluster` then looks
-//! at each cluster of the root by itself, and `cover` decides whether the makers are known to be there.
+//! Each root is evaluated separately. If it uses a Secret that it does not create, `cross_root` finds the makers in the other
+//! roots that it can use, and `per_cluster` looks at each of its clusters by itself. The `topology` says which roots those are.
 
 mod conflicts;
+mod context;
 mod contracts;
-mod cover;
 mod cross_root;
-mod databases;
-mod destination;
-mod environment;
-mod inventory;
-mod issuers;
-mod neighbours;
 mod per_cluster;
 pub(super) mod possible;
-mod presence;
-mod selection;
 mod supply;
 mod unused;
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::ops::Deref;
+use std::rc::Rc;
 
-pub(crate) use self::cover::Demand;
 pub(crate) use self::cross_root::ForeignMaker;
 use self::cross_root::Lenders;
-pub(crate) use self::destination::Destination;
-pub(crate) use self::environment::{Arrival, Environment, Route, assign as assign_environments};
-pub(crate) use self::inventory::{Inventory, Rivals};
-pub(crate) use self::presence::{Candidate, Candidates, Presence};
-pub(crate) use self::selection::Selection;
 use super::collect::Facts;
-pub(crate) use super::collect::links::Cause;
 use super::makers::Maker;
+use super::topology::{
+    Arrival, ByRoot, Cluster, Destination, Outline, Placement, Relation, Role, RootId, Topology,
+};
 use super::unknown::{Unknown, Unknowns};
 use super::{Estate, ObjectRef, SecretName};
 
@@ -46,17 +33,10 @@ pub(crate) const DEFAULT_RELEASE: &str = "release-name";
 /// A set of manifests that is applied as one unit, such as an overlay or an Argo CD Application.
 #[derive(Debug, Default)]
 pub(crate) struct Root {
-    /// A stable identifier, used to find the same root in another revision of the repository.
-    pub(crate) id: String,
-    /// The root's name, as shown in messages.
-    pub(crate) name: String,
-    /// The folder from which the root is built, as shown in messages.
-    pub(crate) folder: String,
-    /// Whether these manifests are known to be applied. This decides which other sets of manifests may rely on their
-    /// Secrets.
-    pub(crate) role: Role,
-    /// If the root is a chart that nothing deploys, the chart's folder.
-    pub(crate) chart: Option<String>,
+    pub(crate) outline: Outline,
+    /// The root's place in `topology`. [`Roots::new`] sets both.
+    pub(crate) index: RootId,
+    pub(crate) topology: Rc<Topology>,
     /// Whether the root is only the defaults of a chart that has values files for its environments.
     pub(crate) is_bare: bool,
     /// What the scan does not know about the objects, because it skipped a file or a step here or in a root that deploys
@@ -68,25 +48,14 @@ pub(crate) struct Root {
     pub(crate) estate: Estate,
     /// If the root does not build, the objects that were read nevertheless. They are not evaluated.
     pub(crate) unbuilt: Option<Box<Facts>>,
-    /// The ids of the topmost roots that deploy this one. A topmost root that deploys others lists itself.
-    pub(crate) entries: Vec<String>,
     pub(crate) deployers: BTreeSet<Deployer>,
-    pub(crate) routes: BTreeSet<Route>,
     /// The clusters to which the root deploys a source that was not read, such as another repository.
     pub(crate) unread_destinations: Vec<Destination>,
     /// The clusters that a generator selects for the root's Applications with remote charts, by the Application's name.
     pub(crate) selected_destinations: BTreeMap<String, BTreeSet<Destination>>,
-    /// The environments that `entries` start. [`Roots::new`] fills them in.
-    pub(crate) environments: Vec<Environment>,
-    /// The same with any destination, if the root deploys to other clusters. The values of a remote chart name the Secrets of
-    /// its destination, not those beside its deployer.
-    pub(crate) remote_environments: Vec<Environment>,
     /// Whether nothing is known to deploy the root, but a file that was not read may. Its environment is then unknown.
     /// [`Roots::new`] sets it.
     pub(crate) may_be_deployed_unseen: bool,
-    /// The identities of all objects in these manifests, used to detect whether another set of manifests defines the same
-    /// object.
-    pub(crate) inventory: Inventory,
     /// Maps each name that kustomize generated to the same name without the hash suffix.
     pub(crate) hashed_names: BTreeMap<String, String>,
     /// Objects that would create a Secret, but are in a neighbouring file that no kustomization includes.
@@ -114,30 +83,12 @@ pub(crate) struct Deployer {
     pub(crate) environment: String,
 }
 
-/// How certain it is that a set of manifests, such as an overlay, is applied to a cluster.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) enum Role {
-    /// The manifests are assumed to be applied.
-    #[default]
-    Applied,
-    /// The manifests may be just an example: nothing in the repository applies them. A Secret defined here does not satisfy
-    /// a reference in `Applied` manifests.
-    Stray,
-    /// The user named these manifest files on the command line. Their references may be satisfied by Secrets in `Stray`
-    /// manifests too.
-    Named,
-}
+impl Deref for Root {
+    type Target = Outline;
 
-/// What [`Root::borrows_from`] reads of the borrower. It is equal for the folders that one generator gives to its clusters.
-#[derive(PartialEq, Eq, Hash)]
-struct Standpoint<'a> {
-    role: Role,
-    chart: Option<&'a str>,
-    entries: &'a [String],
-    clusters: Vec<(usize, Destination)>,
-    objects: Vec<u64>,
-    /// Only its objects keep a root from borrowing from its like, so one without any stands alone.
-    index: Option<usize>,
+    fn deref(&self) -> &Outline {
+        &self.outline
+    }
 }
 
 impl Root {
@@ -145,66 +96,36 @@ impl Root {
         &self.estate.facts
     }
 
-    /// Whether this root can rely on the Secrets of another root.
-    pub(super) fn borrows_from(&self, lender: &Self) -> bool {
-        !self.takes_for_example(lender) && self.may_share_cluster_with(lender)
+    pub(super) fn placement(&self) -> &Placement {
+        self.topology.placement(self.index)
     }
 
-    /// All that decides from which roots this one, which has this `index`, borrows.
-    fn standpoint(&self, index: usize) -> Standpoint<'_> {
-        Standpoint {
-            role: self.role,
-            chart: self.chart.as_deref(),
-            entries: &self.entries,
-            clusters: self.environments_of_users().iter().map(Environment::key_without_folders).collect(),
-            objects: self.inventory.key(),
-            index: self.inventory.is_empty().then_some(index),
-        }
+    pub(super) fn arrival(&self, cluster: &Cluster) -> Arrival {
+        self.topology.arrival(self.index, cluster)
     }
 
-    /// Whether this root is applied, and `other` may not be.
-    pub(crate) fn takes_for_example(&self, other: &Self) -> bool {
-        // A folder that deploys this root is applied wherever this root is.
-        let may_be_example = other.role == Role::Stray && !self.entries.contains(&other.id);
-        may_be_example && self.role == Role::Applied && self.chart.is_none()
+    pub(super) fn relation(&self, other: &Self) -> Relation<'_> {
+        self.topology.relation(self.index, other.index)
     }
 
-    /// Whether something in the repository says where the root goes. A chart that nothing deploys may be installed anywhere.
-    pub(crate) const fn is_placed(&self) -> bool {
-        !self.environments.is_empty() && self.chart.is_none()
+    /// Whether this root can rely on the Secrets of another.
+    pub(super) fn borrows_from(&self, other: &Self) -> bool {
+        self.relation(other).is_usable()
     }
 
-    /// Ends the advice for a Secret that may miss the root's cluster. `command` is `scan` or `check`.
-    pub(crate) fn way_to_certainty(&self, command: &str, cause: &Cause) -> String {
-        if matches!(cause, Cause::NotDeployed) {
-            return "and then declare it under scan.made-elsewhere in .covenant.yaml".to_owned();
-        }
-        if self.environments.is_empty() {
-            return format!("and {command} one environment's folders at a time, or look it up with --server");
-        }
-        "or look it up with --server".to_owned()
+    /// Whether the objects of `other` count for this root, which may be `other` itself.
+    pub(super) fn sees(&self, other: &Self) -> bool {
+        self.index == other.index || self.borrows_from(other)
     }
 
-    fn may_share_cluster_with(&self, other: &Self) -> bool {
-        !std::ptr::eq(self, other)
-            && self.shares_environment_with(other)
-            && !self.inventory.is_alternative_to(&other.inventory)
+    pub(super) fn is_placed(&self) -> bool {
+        self.placement().is_placed()
     }
 
     /// Whether `secret` can be the same Secret in `other`. All charts that nothing deploys are rendered as the same release,
     /// so a name that derives from it means something else in each chart.
     fn shares_name_with(&self, other: &Self, secret: &SecretName) -> bool {
         other.chart.is_none() || other.chart == self.chart || !secret.name.contains(DEFAULT_RELEASE)
-    }
-
-    /// False if the deployers take the two roots to different clusters.
-    pub(super) fn shares_environment_with(&self, other: &Self) -> bool {
-        let environments = self.environments_of_users();
-        // Of a fleet's many clusters, look one up before trying all.
-        let has_first = || other.environments.first().is_some_and(|it| it.twin_among(environments).is_some());
-        environments.is_empty()
-            || environments.len() > 1 && has_first()
-            || environments.iter().any(|it| it.admits(other))
     }
 
     /// How near the folder of `other` is: the number of folders that both paths begin with, and whether it lies in this root's.
@@ -217,12 +138,7 @@ impl Root {
 
     /// Whether one entry deploys both roots, but to different clusters.
     pub(super) fn differs_in_destination_from(&self, other: &Self) -> bool {
-        self.entries.iter().any(|entry| other.entries.contains(entry)) && !self.shares_environment_with(other)
-    }
-
-    /// Where the Secrets that this root refers to are needed.
-    fn environments_of_users(&self) -> &[Environment] {
-        if self.remote_environments.is_empty() { &self.environments } else { &self.remote_environments }
+        self.entries.iter().any(|entry| other.entries.contains(entry)) && !self.relation(other).may_meet()
     }
 
     /// Strips kustomize's hash suffix from an object's name.
@@ -240,56 +156,54 @@ impl Root {
 /// All roots of a repository, with the Secret references between them resolved.
 #[derive(Debug, Default)]
 pub(crate) struct Roots {
-    all: Vec<Root>,
+    all: ByRoot<Root>,
     /// The Secrets that one set of manifests provides and another uses, or that a reference with an unknown part may mean.
     /// Each is stored as (id of the providing object, Secret name).
     lent: HashSet<(usize, String)>,
-    /// The indices of the roots that have a file or a release which was not read.
-    with_unread_files: Vec<usize>,
+    /// The roots that have a file or a release which was not read.
+    with_unread_files: Vec<RootId>,
 }
 
 impl Roots {
     /// Links the roots, so that each can use the Secrets and SecretContracts of the others in the same cluster. Once
     /// `has_room` returns false, no more Secrets are linked, and the caller must discard the result.
-    pub(crate) fn new(mut roots: Vec<Root>, has_room: fn() -> bool) -> Self {
-        environment::assign(&mut roots);
+    pub(crate) fn new(roots: Vec<Root>, has_room: fn() -> bool) -> Self {
+        let mut roots = place(roots);
+        doubt_undeployed(&mut roots);
         contracts::lend(&mut roots);
-        issuers::lend(&mut roots);
-        databases::lend(&mut roots);
+        context::share_issuers(&mut roots);
+        context::name_tenant_secrets(&mut roots);
         conflicts::assign(&mut roots);
-        issuers::pass_to_listener_sets(&mut roots);
+        context::pass_issuers_to_listener_sets(&mut roots);
 
         let mut lenders = Lenders::new(&roots);
-        let (borrowed, foreign): (Vec<_>, Vec<_>) =
-            roots.iter().enumerate().map(|(index, root)| lenders.lend_to(index, root, has_room)).unzip();
+        let links: Vec<_> = roots.values().map(|root| lenders.lend_to(root, has_room)).collect();
         let mut lent = lenders.into_lent();
-        for ((root, borrowed), foreign) in roots.iter_mut().zip(borrowed).zip(foreign) {
+        for (root, (borrowed, foreign)) in roots.values_mut().zip(links) {
             root.estate.facts.links.borrowed = borrowed;
             root.foreign_makers = foreign;
         }
 
         lent.extend(possible::assign(&mut roots));
         unused::offer(&mut roots, &lent);
-        let unread = roots
-            .iter()
-            .enumerate()
-            .filter(|(_, root)| root.unknowns.has(&[Unknown::File]) || root.unknowns.has_release());
-        let with_unread_files = unread.map(|(index, _)| index).collect();
+        let unread =
+            roots.values().filter(|root| root.unknowns.has(&[Unknown::File]) || root.unknowns.has_release());
+        let with_unread_files = unread.map(|root| root.index).collect();
         Self { all: roots, lent, with_unread_files }
     }
 
     /// Wraps a single set of manifests, which is evaluated in isolation.
     pub(crate) fn single(root: Root) -> Self {
-        let mut all = vec![root];
-        databases::lend(&mut all);
-        issuers::pass_to_listener_sets(&mut all);
+        let mut all = place(vec![root]);
+        context::name_tenant_secrets(&mut all);
+        context::pass_issuers_to_listener_sets(&mut all);
         let lent = possible::assign(&mut all);
         Self { all, lent, with_unread_files: Vec::new() }
     }
 
     /// Iterates over the roots in their original order.
     pub(crate) fn iter(&self) -> impl ExactSizeIterator<Item = &Root> {
-        self.all.iter()
+        self.all.values()
     }
 
     /// Whether the repository may make or use `secret` in the environment of `root` without the scan seeing it. If so, it
@@ -301,7 +215,7 @@ impl Roots {
 
     /// Whether a file or a name in the environment of `root` is unknown, and may concern `secret`.
     pub(super) fn has_unread_input(&self, root: &Root, secret: Option<&SecretName>) -> bool {
-        let mut unread = self.with_unread_files.iter().filter_map(|index| self.all.get(*index));
+        let mut unread = self.with_unread_files.iter().map(|root| &self.all[*root]);
         root.unknowns.has(&[Unknown::File, Unknown::Names])
             || root.unknowns.has_release()
             || unread.any(|other| other.unknowns.may_lend(secret) && root.borrows_from(other))
@@ -314,11 +228,42 @@ impl Roots {
         secret: &SecretName,
     ) -> Option<(&'a ForeignMaker, &'a Root)> {
         let maker = root.foreign_makers.get(secret)?;
-        Some((maker, self.all.get(maker.root)?))
+        Some((maker, &self.all[maker.root]))
     }
 
     /// Whether another root uses the Secret of `maker`, or a reference with an unknown part may mean it.
     pub(super) fn is_lent(&self, maker: &Maker) -> bool {
         self.lent.contains(&(maker.object.id, maker.secret.clone()))
+    }
+}
+
+/// Builds the topology, and gives each root its place in it.
+fn place(roots: Vec<Root>) -> ByRoot<Root> {
+    let mut roots: ByRoot<_> = roots.into_iter().collect();
+    for root in roots.values_mut() {
+        root.outline.deploys_remotely = !root.facts().context.remote_deployers.is_empty();
+    }
+
+    let topology = Rc::new(Topology::new(&roots.map(|root| &root.outline)));
+    for index in roots.ids() {
+        roots[index].index = index;
+        roots[index].topology = Rc::clone(&topology);
+    }
+    roots
+}
+
+/// If an entry has a file that was not read, that may deploy any root which nothing else does.
+fn doubt_undeployed(roots: &mut ByRoot<Root>) {
+    let mut unread = Unknowns::default();
+    for entry in roots.values().filter(|it| it.entries.contains(&it.id) && it.unknowns.has(&[Unknown::File]))
+    {
+        unread.extend(&entry.unknowns.inherited());
+    }
+
+    for root in
+        roots.values_mut().filter(|it| it.entries.is_empty() && it.role != Role::Named && !unread.is_empty())
+    {
+        root.unknowns.extend(&unread);
+        root.may_be_deployed_unseen = true;
     }
 }

@@ -12,6 +12,7 @@ use crate::format::is_dns_label;
 use crate::scan::collect::Facts;
 use crate::scan::collect::links::Possible;
 use crate::scan::makers::{Maker, Reach, Role};
+use crate::scan::topology::ByRoot;
 use crate::scan::unknown::{Unknown, is_unknown, may_be, placeholder};
 use crate::scan::{SecretName, Use, User};
 
@@ -88,9 +89,7 @@ impl<'a> Index<'a> {
             writing.iter().chain(&ineffective).map(|it| it.object.id).collect::<HashSet<_>>()
         });
         lists.into_iter().flatten().filter(move |entry| {
-            entry.may_write(target)
-                && !certain.contains(&entry.maker.object.id)
-                && (std::ptr::eq(root, entry.root) || root.borrows_from(entry.root))
+            entry.may_write(target) && !certain.contains(&entry.maker.object.id) && root.sees(entry.root)
         })
     }
 }
@@ -156,15 +155,15 @@ impl Root {
 
 /// Gives each root the possible makers of its Secrets. Returns all makers that may be in use, as (id of the object, name of
 /// the Secret).
-pub(crate) fn assign(roots: &mut [Root]) -> HashSet<(usize, String)> {
+pub(crate) fn assign(roots: &mut ByRoot<Root>) -> HashSet<(usize, String)> {
     let makers =
-        || roots.iter().filter(|root| !root.facts().is_literal()).flat_map(Root::makers_with_targets);
+        || roots.values().filter(|root| !root.facts().is_literal()).flat_map(Root::makers_with_targets);
     let all = Index::new(makers());
     let merging = Index::new(makers().filter(|entry| entry.maker.role == Role::Merges));
 
     let mut assigned = Vec::new();
     let mut used = HashSet::new();
-    for root in roots.iter() {
+    for root in roots.values() {
         let own =
             if root.facts().is_literal() { Index::default() } else { Index::new(root.makers_with_targets()) };
         let mut possible = BTreeMap::<SecretName, Possible>::new();
@@ -181,7 +180,7 @@ pub(crate) fn assign(roots: &mut [Root]) -> HashSet<(usize, String)> {
     }
 
     let used = used.into_iter().map(|(id, name)| (id, name.to_owned())).collect();
-    for (root, possible) in roots.iter_mut().zip(assigned) {
+    for (root, possible) in roots.values_mut().zip(assigned) {
         root.estate.facts.links.possible = possible;
     }
     used

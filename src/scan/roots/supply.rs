@@ -1,11 +1,68 @@
 //! The lenders of one Secret. All roots that have the same lenders share one such list, and the copies of its makers.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use super::per_cluster::{Lender, keys_of};
-use super::{Arrival, Destination, Environment, Inventory};
-use crate::scan::makers::Maker;
+use super::Root;
+use crate::scan::SecretName;
+use crate::scan::makers::{Maker, Role, any_creates, overrule};
+use crate::scan::topology::{Arrival, Cluster, Inventory, Presence, RootId};
+use crate::scan::unknown::is_unknown;
+
+/// A root that writes a Secret which another root uses.
+pub(super) struct Lender<'a> {
+    pub(super) root: &'a Root,
+    pub(super) makers: Vec<&'a Maker>,
+    /// All keys that `makers` write, if those are known.
+    keys: Option<BTreeSet<String>>,
+    /// Whether any key may be among them.
+    may_write_any: bool,
+}
+
+impl<'a> Lender<'a> {
+    /// `None` unless `root` creates `secret`.
+    pub(super) fn creating(root: &'a Root, secret: &SecretName) -> Option<Self> {
+        Self::new(root, root.facts().own_makers(secret))
+    }
+
+    /// `None` unless `root` merges keys into `secret`.
+    fn merging(root: &'a Root, secret: &SecretName) -> Option<Self> {
+        let mut makers = root.facts().makers.of_secret(&secret.namespace, &secret.name);
+        makers.retain(|maker| maker.role == Role::Merges);
+        Self::new(root, makers)
+    }
+
+    fn new(root: &'a Root, makers: Vec<&'a Maker>) -> Option<Self> {
+        let sets: Option<Vec<_>> = makers.iter().map(|maker| root.facts().keys_of(maker)).collect();
+        let keys: Option<BTreeSet<_>> = sets.map(|sets| sets.into_iter().flatten().collect());
+        let may_write_any = keys.as_ref().is_none_or(|keys| keys.iter().any(|it| is_unknown(it)));
+        (!makers.is_empty()).then_some(Self { root, makers, keys, may_write_any })
+    }
+
+    pub(super) fn creates(&self) -> bool {
+        any_creates(&self.makers)
+    }
+
+    pub(super) fn lists(&self, key: &str) -> bool {
+        self.makers.iter().any(|maker| self.root.facts().surely_writes(maker, key))
+    }
+
+    /// Whether the keys of `other` are lost if both are in one cluster.
+    pub(super) fn overrules(&self, other: &Self) -> bool {
+        let (_, overruled) = overrule([self.makers.as_slice(), &other.makers].concat());
+        overruled.iter().any(|maker| other.makers.contains(maker))
+    }
+
+    pub(super) fn may_write(&self, key: &str) -> bool {
+        self.may_write_any || self.keys.as_ref().is_some_and(|keys| keys.contains(key))
+    }
+}
+
+/// The keys that `lenders` write together, if all of those are known.
+pub(super) fn keys_of<'a>(lenders: impl IntoIterator<Item = &'a Lender<'a>>) -> Option<BTreeSet<String>> {
+    let sets: Vec<_> = lenders.into_iter().map(|it| it.keys.as_ref()).collect::<Option<_>>()?;
+    Some(sets.into_iter().flatten().cloned().collect())
+}
 
 /// The roots that write one Secret, and are in reach of a user.
 pub(super) struct Supply<'a> {
@@ -17,37 +74,42 @@ pub(super) struct Supply<'a> {
     pub(super) keys: Option<BTreeSet<String>>,
     /// Whether one of `makers` removes the keys of all others.
     pub(super) decides_all_keys: bool,
-    /// If the lenders are rivals that all create the Secret, their positions by [address](Environment::address).
-    versions: HashMap<(Option<usize>, &'a Destination), BTreeSet<usize>>,
+    /// The roots of `lenders`, if they are rivals that all create the Secret.
+    versions: Vec<RootId>,
 }
 
 impl<'a> Supply<'a> {
-    pub(super) fn new(lenders: Vec<Lender<'a>>) -> Self {
+    /// Both lists of roots are sorted.
+    pub(super) fn new(secret: &SecretName, creating: &[&'a Root], merging: &[&'a Root]) -> Self {
+        let mut lenders: Vec<_> = creating.iter().filter_map(|root| Lender::creating(root, secret)).collect();
+        let mut versions: Vec<_> = lenders.iter().map(|it| it.root.index).collect();
+        let only_merging = merging.iter().filter(|root| versions.binary_search(&root.index).is_err());
+        lenders.extend(only_merging.filter_map(|root| Lender::merging(root, secret)));
+
+        if versions.len() < lenders.len()
+            || !Inventory::are_all_rivals(lenders.iter().map(|it| &it.root.inventory))
+        {
+            versions.clear();
+        }
         let makers: Rc<[_]> =
             lenders.iter().flat_map(|it| &it.makers).map(|it| Rc::new(Maker::clone(it))).collect();
-
-        let mut versions = HashMap::<_, BTreeSet<_>>::new();
-        let inventories = lenders.iter().map(|it| &it.root.inventory);
-        if lenders.len() > 1 && lenders.iter().all(Lender::creates) && Inventory::are_all_rivals(inventories)
-        {
-            for (position, lender) in lenders.iter().enumerate() {
-                for environment in &lender.root.environments {
-                    versions.entry(environment.address()).or_default().insert(position);
-                }
-            }
-        }
-
         let decides_all_keys = makers.iter().any(|maker| maker.decides_all_keys());
         Self { keys: keys_of(&lenders), lenders, makers, decides_all_keys, versions }
     }
 
     /// The lenders that matter in `cluster`. A fleet often has one for each cluster, which keeps out all the others.
-    pub(super) fn near(&self, cluster: &Environment) -> &[Lender<'a>] {
-        let addressed = self.versions.get(&cluster.address()).into_iter().flatten();
-        let lenders = addressed.filter_map(|position| self.lenders.get(*position));
-        let sure: Vec<_> =
-            lenders.filter(|it| cluster.arrival(&it.root.environments) == Arrival::Surely).collect();
-        if let [only] = sure.as_slice() { std::slice::from_ref(*only) } else { &self.lenders }
+    pub(super) fn near(&self, cluster: &Cluster) -> &[Lender<'a>] {
+        let Some(first) = self.lenders.first() else { return &[] };
+        let sure = first.root.topology.roots_in(cluster, Presence::AtLeast(Arrival::Surely), &self.versions);
+        let position =
+            if let [only] = sure.as_slice() { self.versions.binary_search(only).ok() } else { None };
+        position.and_then(|it| self.lenders.get(it..=it)).unwrap_or(&self.lenders)
+    }
+
+    /// How certain it is that a root which creates the Secret is in `cluster`.
+    pub(super) fn arrival(&self, cluster: &Cluster) -> Arrival {
+        let creators = self.near(cluster).iter().filter(|it| it.creates());
+        creators.map(|it| it.root.arrival(cluster)).max().unwrap_or(Arrival::No)
     }
 
     /// The makers, beginning with those of the lenders `first`.

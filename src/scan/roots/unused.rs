@@ -3,16 +3,17 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use super::{Role, Root};
+use super::Root;
 use crate::scan::SecretName;
 use crate::scan::makers::{Maker, Reach};
 use crate::scan::similar::{Candidate, Candidates};
+use crate::scan::topology::{ByRoot, Role};
 
 /// Collects "did you mean" candidates for the missing Secrets of each root, in `Links::unused`. A candidate is an unused
 /// Secret in another root whose name resembles that of a missing Secret. The Secrets in `lent` count as used.
-pub(super) fn offer(roots: &mut [Root], lent: &HashSet<(usize, String)>) {
+pub(super) fn offer(roots: &mut ByRoot<Root>, lent: &HashSet<(usize, String)>) {
     let unused = unused(roots, lent);
-    let missing: Vec<_> = roots.iter().map(missing).collect();
+    let missing: Vec<_> = roots.values().map(missing).collect();
 
     // All roots share one index. Giving each root all unused Secrets of its namespaces would take quadratic memory.
     let mut candidates = Candidates::for_secrets(missing.iter().flatten().copied());
@@ -28,20 +29,20 @@ pub(super) fn offer(roots: &mut [Root], lent: &HashSet<(usize, String)>) {
         };
         similar.filter_map(in_reach).collect()
     };
-    let offered: Vec<_> = roots.iter().zip(&missing).map(suggestions).collect();
+    let offered: Vec<_> = roots.values().zip(&missing).map(suggestions).collect();
 
-    for (root, suggestions) in roots.iter_mut().zip(offered) {
+    for (root, suggestions) in roots.values_mut().zip(offered) {
         root.estate.facts.links.unused = suggestions;
     }
 }
 
 /// The Secrets that nothing uses and whose namespace and name are known, each with its makers.
 fn unused<'a>(
-    roots: &'a [Root],
+    roots: &'a ByRoot<Root>,
     lent: &HashSet<(usize, String)>,
 ) -> BTreeMap<SecretName, Vec<(&'a Root, &'a Maker)>> {
     let mut unused = BTreeMap::<_, Vec<_>>::new();
-    for root in roots.iter().filter(|root| root.role != Role::Stray) {
+    for root in roots.values().filter(|root| root.role != Role::Stray) {
         let used: HashSet<_> =
             root.facts().users.referenced().into_iter().map(|secret| &secret.name).collect();
         for maker in root.facts().makers.iter().filter(|it| it.reach == Reach::Namespace && !it.is_byproduct)

@@ -17,17 +17,20 @@ use serde_json::Value;
 
 use self::fields::Schemas;
 use self::frozen::{PATCH_ANNOTATION, UpdatePolicy};
-use super::facts::InputFacts;
-use super::inventory::Inventory;
+use super::index::Index;
+use super::input_secret::{InputSecret, Writer};
+use super::manifest::{Manifest, Purpose};
 use super::origin::Origin;
 use crate::api::Kind;
+use crate::api::names::DATABASE_GROUP;
 use crate::api::secret_contract::EffectiveContract;
 use crate::cli::input::object::{Object, Place};
 use crate::cli::server::Server;
+use crate::format::is_dns_label;
 use crate::rules::facts::{ContractFacts, Lookup, SecretFacts};
 use crate::scan::ObjectRef;
 use crate::scan::collect::definitions::changes_maker;
-use crate::scan::makers::{Maker, Makers, Role, plural};
+use crate::scan::makers::{Maker, Makers, Role, has_row, plural};
 use crate::scan::unknown::is_unknown;
 
 /// What applying a maker does to its Secret.
@@ -76,17 +79,22 @@ pub(crate) struct Commit {
 
 impl Commit {
     /// Looks up the makers in the namespaces of the input's contracts, or with `--affected` all makers.
-    pub(crate) fn read(server: &Server, inventory: &mut Inventory, is_affected: bool) -> Self {
-        let contracts = inventory.objects.values().filter(|(kind, _)| *kind == Kind::SecretContract);
-        let namespaces: BTreeSet<&str> =
-            contracts.map(|(_, object)| inventory.namespace_of(object)).collect();
-
+    pub(crate) fn read(
+        server: &Server,
+        index: &Index,
+        is_affected: bool,
+        diagnostics: &mut Vec<String>,
+    ) -> Self {
         let mut commit = Self::default();
         let mut schemas = Schemas::new(server);
         let mut unread = BTreeSet::new();
         let mut unserved = BTreeSet::new();
-        for (reference, object) in inventory.facts.compared_makers() {
-            if !is_affected && !namespaces.contains(reference.namespace.as_str()) {
+        for manifest in index.applied().into_values().filter(|it| is_compared(it)) {
+            let object = manifest.object();
+            let reference = ObjectRef::new(&object.value, &manifest.identity.namespace, 0);
+            if !is_dns_label(&reference.namespace)
+                || !is_affected && !index.namespaces.contains(&reference.namespace)
+            {
                 continue;
             }
 
@@ -103,10 +111,7 @@ impl Commit {
 
             let compared = Compared {
                 effect: effect(object, &stored, &mut schemas),
-                secret: Maker::of_object(&object.value, &reference)
-                    .into_iter()
-                    .next()
-                    .map(|maker| maker.secret),
+                secret: manifest.makers.first().map(|maker| maker.secret.clone()),
                 update_policy: UpdatePolicy::new(&reference.kind, &object.value, &stored),
                 place: object.place.clone(),
             };
@@ -117,14 +122,14 @@ impl Commit {
         }
 
         for plural in unread {
-            inventory.diagnostics.push(format!(
+            diagnostics.push(format!(
                 "the stored {plural} cannot be read, so a change to them may go unnoticed; check that you have \
                  permission to get them"
             ));
         }
         // This is no error, because the same commit may install or upgrade the operator.
         for (kind, api_version) in unserved {
-            inventory.diagnostics.push(format!(
+            diagnostics.push(format!(
                 "the cluster does not serve {kind} in {api_version}, so those manifests cannot be applied; \
                  correct their apiVersion, or install the operator first"
             ));
@@ -140,13 +145,12 @@ impl Commit {
     /// Returns where the Secret's values will come from.
     pub(crate) fn apply(
         &self,
-        given: &InputFacts,
+        given: &InputSecret<'_>,
         contract: &EffectiveContract<'_>,
-        namespace: &str,
         facts: &mut ContractFacts,
         stored: &mut ContractFacts,
     ) -> Origin {
-        let makers = given.makers(namespace, contract.secret_name.unwrap_or_default());
+        let (makers, namespace) = (given.makers(), given.name.namespace.as_str());
         if let Lookup::Found(secret) = &stored.secret {
             self.correct_predicted_keys(facts, &makers, namespace, secret);
         }
@@ -289,25 +293,19 @@ impl Commit {
     }
 
     /// Whether a maker that was not compared may add keys to the contract's Secret. This may read that maker.
-    pub(crate) fn may_add_keys(
-        &self,
-        server: &Server,
-        given: &InputFacts,
-        contract: &EffectiveContract<'_>,
-        namespace: &str,
-    ) -> bool {
-        let makers = given.makers(namespace, contract.secret_name.unwrap_or_default());
-        let keeps_keys = |maker: &Maker| {
-            let manifest = given.uncompared_maker(&maker.object);
-            manifest.is_some_and(|manifest| uncompared::keeps_keys(server, manifest, maker))
+    pub(crate) fn may_add_keys(&self, server: &Server, given: &InputSecret<'_>) -> bool {
+        let keeps_keys = |Writer { manifest, maker, .. }: &Writer<'_>| {
+            let is_known =
+                has_row(maker.object.group(), &maker.object.kind) && manifest.purpose != Purpose::Fact;
+            is_known && !is_compared(manifest) && uncompared::keeps_keys(server, manifest.object(), maker)
         };
-        makers.iter().any(|maker| self.effect(maker) == Effect::MayAdd && !keeps_keys(maker))
+        given.writers.iter().any(|writer| self.effect(&writer.maker) == Effect::MayAdd && !keeps_keys(writer))
     }
 
     /// The position of a compared manifest that makes this Secret, or whose stored version does.
-    pub(crate) fn place_of_maker(&self, given: &InputFacts, namespace: &str, secret: &str) -> Option<&Place> {
-        let mut makers = given.makers(namespace, secret);
-        makers.extend(self.before.of_secret(namespace, secret));
+    pub(crate) fn place_of_maker(&self, given: &InputSecret<'_>) -> Option<&Place> {
+        let mut makers = given.makers();
+        makers.extend(self.before.of_secret(&given.name.namespace, &given.name.name));
         makers.iter().find_map(|maker| self.compared.get(&maker.object)).map(|compared| &compared.place)
     }
 
@@ -347,6 +345,18 @@ impl Commit {
             before.iter().filter_map(|maker| maker.keys.as_ref()).flatten().collect();
         secret.data.keys().filter(|key| !own.contains(key)).cloned().collect()
     }
+}
+
+/// Whether `manifest` is a maker that is compared with its version in the cluster.
+pub(super) fn is_compared(manifest: &Manifest) -> bool {
+    let groups =
+        ["external-secrets.io", "bitnami.com", "cert-manager.io", DATABASE_GROUP, "secrets.hashicorp.com"];
+    let (group, _) = manifest.node.text_at(&["apiVersion"]).split_once('/').unwrap_or_default();
+    let kind = manifest.node.text_at(&["kind"]);
+    !manifest.is_unreadable
+        && groups.contains(&group)
+        && has_row(group, kind)
+        && kind != "ClusterExternalSecret"
 }
 
 /// Whether one of `makers` is of a kind that can make its Secret by creating an ExternalSecret.

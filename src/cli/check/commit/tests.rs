@@ -3,8 +3,13 @@
 use serde_json::json;
 
 use super::*;
-use crate::api::names::DATABASE_GROUP;
+use crate::cli::check::manifest::Settings;
+use crate::cli::check::previous::Previous;
+use crate::cli::check::source::Source;
+use crate::cli::check::view::View;
+use crate::cli::input::object::Item;
 use crate::cli::input::yaml;
+use crate::scan::topology::Topology;
 
 /// The manifest of an object named `web`.
 fn manifest(api_version: &str, kind: &str, spec: Value) -> Object {
@@ -17,12 +22,17 @@ fn manifest(api_version: &str, kind: &str, spec: Value) -> Object {
 /// Applies `maker` for a contract that names the Secret `web` and the ExternalSecret `external`. Returns the facts of
 /// the input.
 fn apply(commit: &Commit, maker: &Object, external: &str, stored: &mut ContractFacts) -> ContractFacts {
-    let mut given = InputFacts::default();
-    given.insert_makers(maker, "shop");
+    let settings = Settings { namespace: "shop".to_owned(), ..Settings::default() };
+    let mut files = Source::default();
+    files.add_item(Item::Object(maker.clone()), &settings);
+    let index =
+        Index::new(settings, [files].into_iter().collect(), Topology::default(), Previous::default(), None);
+    let given = InputSecret::find(&View::new(&index, None, None), "shop", "web");
+
     let spec = json!({"secretRef": {"name": "web"}, "externalSecretRef": {"name": external}});
     let contract = EffectiveContract::of_spec(Some(&spec));
     let mut facts = ContractFacts::of_secret(Lookup::NotInInput);
-    assert!(matches!(commit.apply(&given, &contract, "shop", &mut facts, stored), Origin::Cluster { .. }));
+    assert!(matches!(commit.apply(&given, &contract, &mut facts, stored), Origin::Cluster { .. }));
     facts
 }
 

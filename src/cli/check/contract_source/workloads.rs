@@ -8,7 +8,7 @@ use crate::cli::input::object::Object;
 use crate::rules::facts::{Lookup, WorkloadFacts};
 use crate::rules::secret_contract::state::{WorkloadFinding, is_deleted_job};
 
-impl ContractSource<'_> {
+impl ContractSource<'_, '_> {
     fn place_of_container(self, workload: &Object, name: &str) -> String {
         for list in ["containers", "initContainers"] {
             let path = [WorkloadFacts::pod_spec_path(workload.kind()), &[list]].concat();
@@ -41,14 +41,14 @@ impl ContractSource<'_> {
             }
 
             let own = findings.iter().filter(|found| found.kind == kind && found.name == name);
-            let source = self.facts.get(kind, self.namespace, name).map(|fact| &fact.object);
+            let source = self.view.get(kind, self.namespace, name);
             parts.extend(group_by_problem(own).iter().map(|(found, keys)| {
                 let remedy = if self.generated().is_some() {
                     "first make the contract refer to the Secret's generated name"
                 } else {
                     found.remedy
                 };
-                let place = source.map(|source| self.place_of_container(source, &found.container));
+                let place = source.map(|source| self.place_of_container(source.object(), &found.container));
                 let remedy = join_texts(remedy, &place.unwrap_or_default());
                 Part::at(&at, &found.summary(keys), &remedy)
             }));

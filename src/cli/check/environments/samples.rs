@@ -3,10 +3,8 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use super::clusters::may_be_sample;
-use super::definitions::identity;
 use crate::api::Message;
-use crate::cli::check::facts::Key;
+use crate::cli::check::manifest::Identity;
 use crate::cli::input::object::{Item, Object};
 use crate::cli::repository::Root;
 
@@ -19,24 +17,24 @@ const SAMPLE: Message = Message::new(
 #[derive(Default)]
 pub(super) struct Samples {
     objects: Vec<Object>,
-    defined: HashSet<(Arc<str>, Key)>,
+    defined: HashSet<(Arc<str>, Identity)>,
 }
 
 impl Samples {
     /// Takes the samples out of `roots`. An object that only an example defines stays.
     pub(super) fn take(roots: &mut [Root], namespace: &str) -> Self {
-        let has_samples = |root: &Root| root.is_example && may_be_sample(root);
+        let has_samples = |root: &Root| root.is_example && root.may_be_sample();
         let examples = roots.iter().filter(|root| has_samples(root)).flat_map(Root::objects);
         let kinds: HashSet<_> = examples.map(|object| object.kind().to_owned()).collect();
 
         let is_real =
             |root: &&Root| !root.deployers.is_empty() || !root.is_example && root.variant_of.is_none();
         let real = roots.iter().filter(is_real).flat_map(|root| root.objects_of(|kind| kinds.contains(kind)));
-        let real: HashSet<_> = real.map(|object| identity(&object, namespace)).collect();
+        let real: HashSet<_> = real.map(|object| Identity::of(&object, namespace)).collect();
 
         let mut objects = Vec::new();
         for root in roots.iter_mut().filter(|root| has_samples(root)) {
-            objects.extend(root.take_objects(|object| real.contains(&identity(object, namespace))));
+            objects.extend(root.take_objects(|object| real.contains(&Identity::of(object, namespace))));
         }
         Self { defined: objects.iter().map(|object| definition(object, namespace)).collect(), objects }
     }
@@ -52,6 +50,6 @@ impl Samples {
     }
 }
 
-fn definition(object: &Object, namespace: &str) -> (Arc<str>, Key) {
-    (Arc::clone(&object.place.file), identity(object, namespace))
+fn definition(object: &Object, namespace: &str) -> (Arc<str>, Identity) {
+    (Arc::clone(&object.place.file), Identity::of(object, namespace))
 }

@@ -3,14 +3,14 @@
 use std::collections::{HashMap, HashSet};
 use std::path::{Component, Path, PathBuf};
 
-use crate::cli::check::facts::Key;
+use crate::cli::check::manifest::Identity;
 
 /// The folders that have two definitions of one object in or below them.
 pub(super) struct Subtrees<'a>(HashSet<&'a Path>);
 
 impl<'a> Subtrees<'a> {
     /// `folders` are absolute paths, each with what it defines.
-    pub(super) fn new(folders: impl Iterator<Item = (&'a Path, &'a HashSet<Key>)>) -> Self {
+    pub(super) fn new(folders: impl Iterator<Item = (&'a Path, &'a HashSet<Identity>)>) -> Self {
         let mut definitions = HashSet::new();
         let mut divided = HashSet::new();
         for (folder, keys) in folders {

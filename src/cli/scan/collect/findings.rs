@@ -6,7 +6,8 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use crate::cli::input::object::Place;
 use crate::cli::report::{Entry, Finding};
 use crate::cli::scan::indexer::Sources;
-use crate::scan::roots::{Role, Root};
+use crate::scan::roots::Root;
+use crate::scan::topology::Role;
 use crate::scan::{self, Evaluated, ObjectRef, ScanReason, SecretName, redact};
 
 /// Accumulates the findings of all overlays, merging duplicates.
@@ -75,7 +76,7 @@ impl<'a> MergedFindings<'a> {
         let is_of_others = |index: &&usize| {
             self.found
                 .get(**index)
-                .is_some_and(|(_, roots)| roots.last().is_none_or(|last| !std::ptr::eq(*last, root)))
+                .is_some_and(|(_, roots)| roots.last().is_none_or(|last| last.index != root.index))
         };
         let index = keys.iter().find_map(|key| self.indices.get(key).filter(is_of_others)).copied();
         let mut index = index.unwrap_or(self.found.len());

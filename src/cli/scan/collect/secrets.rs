@@ -6,7 +6,8 @@ use crate::cli::scan::audit::report::Audited;
 use crate::cli::scan::indexer::Sources;
 use crate::cli::scan::report::{JsonObject, Outcome, Secret};
 use crate::rules::finding::Severity;
-use crate::scan::roots::{Role, Root};
+use crate::scan::roots::Root;
+use crate::scan::topology::Role;
 use crate::scan::unknown::is_unknown;
 use crate::scan::{Declarations, Evaluated, Evaluation, Finding, ObjectRef, Row, SecretName, redact};
 

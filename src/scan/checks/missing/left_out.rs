@@ -5,7 +5,8 @@ use super::{Case, Explanation};
 use crate::scan::checks::Scope;
 use crate::scan::collect::Facts;
 use crate::scan::makers::{Reach, Role};
-use crate::scan::roots::{self, ForeignMaker, Root, Unlisted};
+use crate::scan::roots::{ForeignMaker, Root, Unlisted};
+use crate::scan::topology;
 use crate::scan::{ObjectRef, Row, ScanReason, SecretName};
 
 const NOT_HERE: &str = "nothing in this environment makes";
@@ -61,7 +62,7 @@ pub(super) fn in_other_root(&Case { scope, row, .. }: &Case<'_>) -> Option<Expla
         return None;
     }
 
-    let is_forgotten = holder.role == roots::Role::Stray && root.shares_environment_with(holder);
+    let is_forgotten = holder.role == topology::Role::Stray && root.relation(holder).may_meet();
     let advice = if is_forgotten && !lies_with_other_environment(&scope, holder) {
         "a folder that no kustomization, Flux or Argo CD includes: move that object into this environment"
     } else {
@@ -73,10 +74,10 @@ pub(super) fn in_other_root(&Case { scope, row, .. }: &Case<'_>) -> Option<Expla
         foreign.object, holder.name
     );
 
-    let is_applied_by_script = holder.role == roots::Role::Stray && is_only_for_flux(row);
+    let is_applied_by_script = holder.role == topology::Role::Stray && is_only_for_flux(row);
     let is_doubtful = is_applied_by_script
         || root.is_bare
-        || foreign.may_be_unread && !root.inventory.is_alternative_to(&holder.inventory)
+        || foreign.may_be_unread && root.inventory.shared_with(&holder.inventory) == 0
         || may_create_instead(root, holder, row.secret)
         || may_be_neighbours(root, holder, row);
     let opening =
@@ -104,7 +105,7 @@ pub(super) fn in_other_environment(&Case { scope, row, .. }: &Case<'_>) -> Optio
 
 /// Whether the folder of `holder` is nearer to the root of another environment than to any root of this one.
 fn lies_with_other_environment(&Scope { root, roots, .. }: &Scope<'_>, holder: &Root) -> bool {
-    let applied = roots.iter().filter(|it| it.role == roots::Role::Applied);
+    let applied = roots.iter().filter(|it| it.role == topology::Role::Applied);
     let nearer = applied.filter(|it| it.nearness(holder) > root.nearness(holder));
     let is_own = |other: &Root| root.borrows_from(other);
     // Of two roots that are equally near, the one of another environment counts.
@@ -125,7 +126,7 @@ fn is_example(scope: &Scope<'_>, row: &Row<'_>, Unlisted { maker, file, is_plain
 /// Whether two roots may be different applications in one cluster, although they count as alternatives: they share just one
 /// object, such as a ServiceAccount, and it does not use the Secret.
 fn may_be_neighbours(root: &Root, holder: &Root, row: &Row<'_>) -> bool {
-    root.shares_environment_with(holder)
+    root.relation(holder).may_meet()
         && root.inventory.shared_with(&holder.inventory) == 1
         && root.chart.is_none()
         && row.users.iter().all(|(user, _)| !holder.inventory.contains(&user.object))
@@ -141,7 +142,7 @@ fn may_be_made(facts: &Facts, secret: &SecretName) -> bool {
 ///
 /// For example, an operator issues its own certificate in this overlay, but uses cert-manager in `holder`.
 fn may_create_instead(root: &Root, holder: &Root, secret: &SecretName) -> bool {
-    root.inventory.is_alternative_to(&holder.inventory)
+    root.inventory.shared_with(&holder.inventory) > 0
         && root.facts().presumptions.has_extra_creator(&holder.facts().presumptions, &secret.namespace)
 }
 

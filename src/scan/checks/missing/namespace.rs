@@ -6,7 +6,7 @@ use super::{Case, Explanation};
 use crate::format::{is_dns_label, shell};
 use crate::go::quote::quote_bounded;
 use crate::scan::makers::Reach;
-use crate::scan::roots::Role;
+use crate::scan::topology::Role;
 use crate::scan::{ScanReason, SecretName};
 
 /// The Secret is missing only because its user or its maker was put into the default namespace.

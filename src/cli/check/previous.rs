@@ -1,0 +1,58 @@
+//! The previous versions of the Covenant objects, read from `--old`.
+
+use std::collections::HashMap;
+use std::path::PathBuf;
+use std::rc::Rc;
+
+use serde_json::Value;
+
+use super::classify::kind_of;
+use super::manifest::Identity;
+use crate::cli::input::object::Object;
+use crate::cli::input::yaml::Node;
+
+/// Identifies a root both in the input and in `--old`. Paths are relative to the one on the command line. Objects outside any
+/// root have the default.
+#[derive(Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct RootKey {
+    pub(crate) folder: PathBuf,
+    /// The objects that deploy the folder, each with the folder from which it is reached.
+    pub(crate) deployers: Vec<(String, PathBuf)>,
+}
+
+#[derive(Default)]
+pub(crate) struct Previous {
+    /// The versions of each object, sorted by their roots.
+    versions: HashMap<Identity, Vec<(Rc<RootKey>, Node)>>,
+}
+
+impl Previous {
+    /// Adds those of the `objects` of `root` that are Covenant's. `namespace` is the default namespace.
+    pub(crate) fn insert(&mut self, root: RootKey, objects: impl Iterator<Item = Object>, namespace: &str) {
+        let root = Rc::new(root);
+        for object in objects.filter(|object| kind_of(object).is_some()) {
+            let versions = self.versions.entry(Identity::of(&object, namespace)).or_default();
+            let position = versions.partition_point(|(other, _)| *other <= root);
+            versions.insert(position, (Rc::clone(&root), object.lines));
+        }
+    }
+
+    /// Several roots may have a version of one object. Prefers that of `root`, and then one from the same folder or below it.
+    pub(crate) fn version(&self, object: &Identity, root: &RootKey) -> Option<Value> {
+        let all = self.versions.get(object)?.as_slice();
+        let up_to_own = all.get(..all.partition_point(|(other, _)| **other <= *root))?;
+        if let Some((_, own)) = up_to_own.last().filter(|(it, _)| **it == *root && !root.deployers.is_empty())
+        {
+            return Some(own.to_value());
+        }
+
+        let start = all.partition_point(|(other, _)| other.folder < root.folder);
+        let end = all.partition_point(|(other, _)| other.folder <= root.folder);
+        let candidates = all.get(start..end).filter(|it| !it.is_empty()).unwrap_or(all);
+        let nearest = candidates.iter().max_by_key(|(other, _)| {
+            let has_deployer = other.deployers.iter().any(|it| root.deployers.contains(it));
+            (has_deployer, other.folder.starts_with(&root.folder))
+        });
+        nearest.map(|(_, version)| version.to_value())
+    }
+}
