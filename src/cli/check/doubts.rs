@@ -17,7 +17,7 @@ const MAX_NAMED: usize = 3;
 
 /// Why a contract is not known to get its Secret.
 #[derive(Clone)]
-pub(crate) struct Doubt {
+pub(crate) struct Gap {
     pub(crate) message: Message,
     /// The root that makes the Secret for the contract's cluster, if a name and a server are the same.
     pub(crate) guessed: Option<RootId>,
@@ -25,7 +25,7 @@ pub(crate) struct Doubt {
     only_explains_absence: bool,
 }
 
-impl From<Message> for Doubt {
+impl From<Message> for Gap {
     fn from(message: Message) -> Self {
         Self { message, guessed: None, only_explains_absence: false }
     }
@@ -36,7 +36,7 @@ pub(crate) struct Doubts<'a> {
     /// The folder of each file that no kustomization lists and nothing deploys.
     folders: HashMap<Arc<str>, RootId>,
     /// By the root of the contract, and its Secret.
-    all: HashMap<(RootId, &'a SecretName), Doubt>,
+    all: HashMap<(RootId, &'a SecretName), Gap>,
 }
 
 impl<'a> Doubts<'a> {
@@ -56,14 +56,14 @@ impl<'a> Doubts<'a> {
     }
 
     /// The doubt of the `contract` about its `secret`, as one cluster has it.
-    pub(crate) fn get(&self, contract: ObjectId, secret: &InputSecret<'_>) -> Option<Doubt> {
+    pub(crate) fn get(&self, contract: ObjectId, secret: &InputSecret<'_>) -> Option<Gap> {
         let doubt = self.all.get(&(self.home(contract), &secret.name));
         let doubt = doubt.filter(|it| !it.only_explains_absence || secret.writers.is_empty());
         self.conflict(secret).or_else(|| doubt.cloned())
     }
 
     /// The doubt about a Secret that a SealedSecret is to make, although a manifest defines it. The first to be applied wins.
-    fn conflict(&self, secret: &InputSecret<'_>) -> Option<Doubt> {
+    fn conflict(&self, secret: &InputSecret<'_>) -> Option<Gap> {
         let (sealed, plain) = blocked_sealed_secret(secret.makers())?;
         let place = |maker: &Maker| {
             Some(secret.writers.iter().find(|it| it.maker.object == maker.object)?.manifest.place())
@@ -103,13 +103,13 @@ impl<'a> Doubts<'a> {
     }
 
     /// `creators` are the roots that create `secret`.
-    fn find(&self, demand: Demand<'_>, secret: &SecretName, creators: &[RootId]) -> Doubt {
+    fn find(&self, demand: Demand<'_>, secret: &SecretName, creators: &[RootId]) -> Gap {
         let Index { topology, sources, .. } = self.index;
         let name = |root: &RootId| sources[*root].root.name.clone();
         let made_in = |makers: &str, cause: &Cause| {
             let way = cause.way_to_certainty("check", topology.placement(demand.user));
             let remedy = format!("make sure that each cluster gets the Secret, {way}");
-            Doubt::from(Message {
+            Gap::from(Message {
                 summary: format!("{secret} is made in {makers}, but {cause}").into(),
                 remedy: remedy.into(),
             })
@@ -130,7 +130,7 @@ impl<'a> Doubts<'a> {
             };
             if let Some(cause) = topology.gap(demand, cluster, &makers).or_else(replaced) {
                 let is_guess = makers.len() == 1 && topology.arrival(*first, cluster) == Arrival::ByGuess;
-                return Doubt { guessed: is_guess.then_some(*first), ..made_in(&name(first), &cause) };
+                return Gap { guessed: is_guess.then_some(*first), ..made_in(&name(first), &cause) };
             }
         }
 
@@ -145,7 +145,7 @@ impl<'a> Doubts<'a> {
 
         // A cluster may still get none of the makers, although they are in the input.
         let makers = first_of(creators.iter().map(name), MAX_NAMED);
-        Doubt { only_explains_absence: true, ..made_in(&makers, &Cause::OtherCluster) }
+        Gap { only_explains_absence: true, ..made_in(&makers, &Cause::OtherCluster) }
     }
 
     /// Those of `creators` that may be in this `cluster` of `user`.

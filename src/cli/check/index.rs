@@ -41,6 +41,8 @@ pub(crate) enum Key {
     Generated(SecretName),
     /// The makers of a Secret. The namespace is empty for those that write into several, and the name may be a pattern.
     Makers(SecretName),
+    /// The definitions of a cert-manager issuer.
+    Issuer(SecretName),
     /// The contracts of a Secret.
     Contracts(SecretName),
     /// The contracts that list a workload, by that and the name of their Secret.
@@ -108,6 +110,7 @@ impl Index {
         }
 
         let mut keys = maker_keys(&manifest);
+        keys.extend(manifest.issuer.iter().map(|(name, _)| Key::Issuer(name.clone())));
         if self.copies.binary_search(&id).is_err() {
             keys.extend((!manifest.identity.name.is_empty()).then(|| Key::Object(manifest.identity.clone())));
             keys.extend(match manifest.purpose {

@@ -1,7 +1,7 @@
 //! What the input says about one Secret in one cluster.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::index::Key;
 use super::manifest::Manifest;
@@ -10,7 +10,7 @@ use super::view::View;
 use crate::api::Kind;
 use crate::api::postgresql_database::effective::EffectiveDatabase;
 use crate::cli::secret;
-use crate::rules::facts::{ContractFacts, Lookup, SecretFacts};
+use crate::rules::facts::{ContractFacts, Doubt, Lookup, Prediction, SecretFacts};
 use crate::rules::world::World as _;
 use crate::scan::SecretName;
 use crate::scan::makers::{self, Maker, Role};
@@ -28,6 +28,8 @@ pub(crate) struct InputSecret<'a> {
     /// The manifest of the Secret itself.
     pub(crate) manifest: Option<&'a Manifest>,
     sealed: Option<&'a Manifest>,
+    /// The issuers of the writers, each with whether it uses ACME.
+    issuers: BTreeMap<SecretName, bool>,
 }
 
 impl<'a> InputSecret<'a> {
@@ -52,7 +54,8 @@ impl<'a> InputSecret<'a> {
         writers.sort_by_cached_key(|it| it.maker.object.identity());
 
         let [manifest, sealed] = ["Secret", "SealedSecret"].map(|kind| view.get(kind, namespace, name));
-        Self { name: SecretName::new(namespace, name), writers, manifest, sealed }
+        let issuers = writers.iter().filter_map(|it| issuer_of(view, &it.maker)).collect();
+        Self { name: SecretName::new(namespace, name), writers, manifest, sealed, issuers }
     }
 
     pub(crate) fn makers(&self) -> Vec<&Maker> {
@@ -66,33 +69,31 @@ impl<'a> InputSecret<'a> {
 
     /// What the Secret will hold, as far as the input tells.
     pub(crate) fn facts(&self) -> ContractFacts {
-        let mut facts = self.content();
-        if matches!(facts.secret, Lookup::NotInInput) {
-            facts.doubt = placeholders::doubt_about_keys(&self.name.name, &self.effective_makers());
-        }
-        facts
+        let values = self.final_manifest().filter(|it| !it.is_unreadable).and_then(Manifest::take_values);
+        let secret = values.map_or(Lookup::NotInInput, Lookup::Found);
+        let prediction = if secret.found().is_some() {
+            let type_ = makers::common_type(&self.effective_makers()).map(str::to_owned);
+            Prediction { type_, ..Prediction::default() }
+        } else {
+            self.predict()
+        };
+        ContractFacts { prediction, ..ContractFacts::of_secret(secret) }
     }
 
-    fn content(&self) -> ContractFacts {
-        let mut facts = ContractFacts::of_secret(Lookup::NotInInput);
+    fn predict(&self) -> Prediction {
         let makers = self.effective_makers();
-        facts.future_type = makers.iter().find_map(|maker| maker.type_.clone());
+        let doubt = placeholders::doubt_about_keys(&self.name.name, &makers).map(Doubt::Unknown);
+        let prediction = Prediction { doubt, ..self.combine(&makers) };
 
         let source = self.source();
-        if source.is_some_and(|it| it.is_unreadable && it.identity.kind != "ExternalSecret") {
-            return facts;
-        }
-        if let Some(manifest) = self.final_manifest() {
-            facts.secret = manifest.take_values().map_or(Lookup::NotInInput, Lookup::Found);
-            return facts;
+        if source.is_some_and(|it| it.is_unreadable && it.identity.kind != "ExternalSecret")
+            || self.final_manifest().is_some()
+        {
+            return Prediction { is_complete: false, ..prediction };
         }
 
-        if source.is_some_and(|it| it.identity.kind == "SealedSecret" || it.encryption().is_encrypted) {
-            facts.sealed_keys = self.keys();
-        } else {
-            facts.produced_keys = self.keys();
-        }
-
+        let is_encrypted =
+            source.is_some_and(|it| it.identity.kind == "SealedSecret" || it.encryption().is_encrypted);
         let writer = makers.iter().find(|maker| !maker.is_plain()).map(|maker| maker.object.to_string());
         let filler = match source {
             Some(Manifest { is_sample: true, .. }) => Some("a Helm chart"),
@@ -102,8 +103,7 @@ impl<'a> InputSecret<'a> {
                 .any(|maker| maker.is_filled_in)
                 .then_some("an operator that its annotations name"),
         };
-        facts.made_by = writer.or(filler.map(str::to_owned));
-        facts
+        Prediction { is_encrypted, made_by: writer.or(filler.map(str::to_owned)), ..prediction }
     }
 
     /// The Secret's manifest, if its values can be read, and nothing else writes or fills them.
@@ -154,23 +154,30 @@ impl<'a> InputSecret<'a> {
     pub(crate) fn missing<'b>(&self, mut keys: BTreeSet<&'b str>) -> BTreeSet<&'b str> {
         let makers = self.effective_makers();
         keys.retain(|key| makers.iter().all(|maker| !maker.known_keys().contains(*key)));
-        if keys.is_empty() || self.keys().is_some() { keys } else { BTreeSet::new() }
+        if keys.is_empty() || self.combine(&makers).is_complete { keys } else { BTreeSet::new() }
     }
 
-    /// The keys that the Secret will have. `None` unless the input determines all of them.
-    fn keys(&self) -> Option<BTreeSet<String>> {
-        let mut makers = self.makers();
+    fn combine(&self, makers: &[&Maker]) -> Prediction {
+        let mut prediction = makers::combine(makers, |issuer| self.issuers.get(issuer).copied());
+
         // The scan assumes that something fills an empty Secret. A contract needs a sign of that.
-        let is_sample = self.manifest.is_some_and(|it| it.is_sample);
-        let is_empty = |maker: &Maker| {
-            maker.is_plain() && maker.keys.is_none() && maker.listed_keys.is_empty() && !maker.is_filled_in
-        };
-        let empty = Maker { keys: Some(BTreeSet::new()), ..Maker::default() };
-        if !is_sample && makers.iter().all(|maker| is_empty(maker) || maker.role == Role::Merges) {
-            makers.iter_mut().filter(|maker| is_empty(maker)).for_each(|maker| *maker = &empty);
-        }
-        makers::combined_keys(&makers).filter(|keys| !keys.iter().any(|key| is_unknown(key)))
+        let is_empty =
+            |maker: &Maker| maker.is_plain() && maker.known_keys().is_empty() && !maker.is_filled_in;
+        let stays_empty = !self.manifest.is_some_and(|it| it.is_sample)
+            && makers.iter().all(|it| is_empty(it) || it.role == Role::Merges && it.keys.is_some());
+        prediction.is_complete |= stays_empty;
+        prediction.is_complete &=
+            makers::any_creates(makers) && !prediction.keys.iter().any(|it| is_unknown(it));
+        prediction
     }
+}
+
+/// The issuer of a Certificate and whether it uses ACME, if its definitions in the cluster agree.
+fn issuer_of(view: &View<'_>, maker: &Maker) -> Option<(SecretName, bool)> {
+    let key = Key::Issuer(maker.issuer.clone()?);
+    let mut definitions = view.find_all(&key).filter_map(|id| view.index.manifest(id).issuer.as_ref());
+    let first = definitions.next()?;
+    definitions.all(|other| other == first).then(|| first.clone())
 }
 
 /// Completes the name of a Tenant's Secret, if the cluster has its Database.

@@ -10,13 +10,14 @@ use super::report::{CheckReason, Entry, Finding, Verdict};
 use crate::api::{Kind, Message};
 use crate::cli::input::object::{Object, Place};
 use crate::cli::input::yaml::{Node, Tree, repeated_keys};
+use crate::cli::repository::FluxValues;
 use crate::cli::{ciphertext, secret};
 use crate::rules::Installation;
 use crate::rules::facts::SecretFacts;
 use crate::rules::finding::Severity;
-use crate::scan::ObjectRef;
-use crate::scan::makers::Maker;
+use crate::scan::makers::{Maker, as_issuer};
 use crate::scan::unknown::is_unknown;
+use crate::scan::{ObjectRef, SecretName};
 
 /// Identifies an object in a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -70,6 +71,8 @@ pub(crate) struct Manifest {
     /// The faults that need no other object. For one of Covenant's kinds, the findings with which its result begins.
     pub(crate) entries: Vec<Entry>,
     pub(crate) makers: Vec<Maker>,
+    /// See [`as_issuer`].
+    pub(crate) issuer: Option<(SecretName, bool)>,
     /// Whether the object counts as skipped, as a Service does.
     pub(crate) is_skipped: bool,
     /// True for a fact that is malformed, or is an ExternalSecret in an unsupported API version.
@@ -77,6 +80,7 @@ pub(crate) struct Manifest {
     /// Whether the object comes from a chart that nothing deploys. The values of such a Secret are meant to be replaced.
     pub(crate) is_sample: bool,
     pub(crate) filler: Option<Filler>,
+    pub(crate) flux: FluxValues,
     /// For an Instance, a Database or a Tenant, the object as the others will find it in the cluster.
     pub(crate) stored: OnceCell<Value>,
     /// The content, which the roots share. As JSON it is many times as large, so that is kept only once it is looked up.
@@ -97,10 +101,10 @@ pub(crate) struct Encryption {
 }
 
 impl Manifest {
-    pub(crate) fn new(mut object: Object, is_sample: bool, settings: &Settings) -> Self {
+    pub(crate) fn new(mut object: Object, is_sample: bool, flux: FluxValues, settings: &Settings) -> Self {
         let namespace = &settings.namespace;
         let class = classify(&object);
-        let mut manifest = Self { is_sample, ..Self::of_object(&object, namespace) };
+        let mut manifest = Self { is_sample, flux, ..Self::of_object(&object, namespace) };
         match repetition(&object, &class, namespace) {
             Some(entry) if entry.is_unreadable() => return Self::of_entry(entry),
             warning => manifest.entries.extend(warning),
@@ -127,12 +131,18 @@ impl Manifest {
         }
         if !manifest.is_unreadable && (manifest.purpose != Purpose::Other || manifest.is_skipped) {
             manifest.makers = Maker::of_object(&object.value, &reference);
+            manifest.issuer = as_issuer(&object.value, &reference);
         }
         // The content alone does not give these objects back.
         if manifest.filler.is_some() || object.place != Place::of(&object.lines) {
             manifest.object = Box::new(object).into();
         }
         manifest
+    }
+
+    /// An object that is in no root.
+    pub(crate) fn of_file(object: Object, settings: &Settings) -> Self {
+        Self::new(object, false, FluxValues::default(), settings)
     }
 
     /// A kustomize patch or a sample, which is skipped with this `note`.
@@ -160,7 +170,7 @@ impl Manifest {
 
     fn read_fact(&mut self, object: &mut Object, settings: &Settings) {
         self.purpose = Purpose::Fact;
-        self.filler = Filler::of(object);
+        self.filler = if self.flux.is_filled { Some(Filler::Flux) } else { Filler::of(object) };
         if self.filler.is_some() {
             secret::encode_placeholders(object);
         }
@@ -184,7 +194,9 @@ impl Manifest {
 
     /// Whether the evaluation of another object may look this one up.
     pub(crate) fn is_indexed(&self) -> bool {
-        matches!(self.purpose, Purpose::Ours(_) | Purpose::Fact) || !self.makers.is_empty()
+        matches!(self.purpose, Purpose::Ours(_) | Purpose::Fact)
+            || !self.makers.is_empty()
+            || self.issuer.is_some()
     }
 
     pub(crate) fn place(&self) -> Place {

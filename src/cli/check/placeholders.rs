@@ -8,9 +8,6 @@ use crate::scan::SecretName;
 use crate::scan::makers::Maker;
 use crate::scan::unknown::{UNLISTED_KEYS, is_unknown};
 
-/// The annotation with which `check` marks its own copy of a Secret that Flux's `postBuild` fills in.
-pub(super) const FILLED_BY_FLUX: &str = "covenant.internal/filled-by-flux";
-
 /// A tool that replaces placeholders in a Secret's values.
 #[derive(Clone, Copy)]
 pub(crate) enum Filler {
@@ -19,13 +16,11 @@ pub(crate) enum Filler {
 }
 
 impl Filler {
+    /// The tool that the manifest itself asks for.
     pub(super) fn of(secret: &Object) -> Option<Self> {
         let annotation = |name| secret.at(["metadata", "annotations", name]);
         if secret.kind() != "Secret" {
             return None;
-        }
-        if annotation(FILLED_BY_FLUX).is_some() {
-            return Some(Self::Flux);
         }
 
         // The plugin finds `<key>` only at the path that the annotation names. `<path:…#key>` names its own.

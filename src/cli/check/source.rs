@@ -8,7 +8,7 @@ use super::previous::RootKey;
 use super::report::{Entry, Finding};
 use crate::api::Kind;
 use crate::cli::input::object::{Item, Object, Place};
-use crate::cli::input::yaml::{Node, Tree};
+use crate::cli::input::yaml::Node;
 use crate::cli::repository::Root;
 
 #[derive(Default)]
@@ -27,7 +27,7 @@ impl Source {
     /// Adds one YAML document of a file, or one item of a `List`.
     pub(crate) fn add_item(&mut self, item: Item, settings: &Settings) {
         let manifest = match item {
-            Item::Object(object) => Manifest::new(object, false, settings),
+            Item::Object(object) => Manifest::of_file(object, settings),
             Item::Patch(object, note) => Manifest::of_part(&object, &note, &settings.namespace),
             Item::Broken(place, problem) => Manifest::of_entry(Entry::unreadable(&place, &problem)),
             Item::UnreadableFile(place, problem) => {
@@ -73,19 +73,20 @@ impl Catalog {
     pub(crate) fn read(&mut self, root: Root, key: RootKey, settings: &Settings) -> Source {
         let mut source = Source { key, ..Source::default() };
         let is_sample = root.variant_of.is_some();
-        for (node, repeated) in root.nodes() {
+        for (tree, flux) in root.applied_objects() {
+            let node = &tree.node;
             let place = Place::of(node);
             // What a cluster stores of the PostgreSQL kinds depends on the root's previous version.
             let is_same = |last: &&Rc<Manifest>| {
                 last.kind().is_none_or(|kind| kind == Kind::SecretContract)
                     && last.is_sample == is_sample
+                    && last.flux == flux
                     && last.node == *node
                     && has_same_places(&last.node, node)
             };
-            let manifest = self.0.get(&place).filter(is_same).cloned().unwrap_or_else(|| {
-                let object = Object::new(Tree { node: node.clone(), repeated: repeated.to_vec() });
-                Rc::new(Manifest::new(object, is_sample, settings))
-            });
+            let shared = self.0.get(&place).filter(is_same).cloned();
+            let manifest = shared
+                .unwrap_or_else(|| Rc::new(Manifest::new(Object::new(tree), is_sample, flux, settings)));
 
             self.0.insert(place, Rc::clone(&manifest));
             source.add(manifest);

@@ -1,38 +1,67 @@
 //! Gives a Secret the values that Flux leaves of it, if they use variables that no source defines.
 
+use super::resource::Resource;
 use super::root::Root;
+use crate::cli::budget;
+use crate::cli::input::yaml::{Node, Tree};
 use crate::go::quote::visible;
 use crate::scan::{ObjectRef, steps};
 
+/// What Flux's `postBuild` does to the values of a Secret.
+#[derive(Default, PartialEq, Eq)]
+pub(crate) struct FluxValues {
+    /// Whether it fills a value in from a source that was not read.
+    pub(crate) is_filled: bool,
+    /// The path of each value that loses an undefined variable, with a description of that.
+    pub(crate) emptied: Vec<(Vec<String>, String)>,
+}
+
 impl Root {
-    /// Removes the undefined variables from the values of each Secret. For each such value, the Secret gets an annotation whose
-    /// name begins with `prefix`. It has the value's position, and describes the problem.
-    pub(crate) fn empty_undefined_variables(&mut self, prefix: &str) {
-        if self.unknowns.may_change_objects() {
-            return;
-        }
-        let by = self.deployers.first().map_or_default(|deployer| visible(&deployer.object));
-
-        for secret in self.resources.iter_mut().filter(|object| object.kind() == "Secret") {
-            let Some(substitution) = secret.substitution.clone() else { continue };
-            let reference = ObjectRef {
-                api_version: secret.api_version().to_owned(),
-                kind: secret.kind().to_owned(),
-                name: secret.name().to_owned(),
-                ..ObjectRef::default()
-            };
-
-            for (index, value) in substitution.emptied_values(&reference).iter().enumerate() {
-                let path: Vec<_> = steps(value.field).into_iter().flatten().collect();
-                let path: Vec<_> = path.iter().map(String::as_str).collect();
-                let Some(old) = secret.node.field(&path).cloned() else { continue };
-
-                let without = |text: String, name: &&str| text.replace(&format!("${{{name}}}"), "");
-                let text = value.variables.iter().fold(old.text_at(&[]).to_owned(), without);
-                let mark = ["metadata", "annotations", &format!("{prefix}{index}")];
-                let problem = old.with_text(&value.summary(&reference, &by));
-                secret.node = secret.node.with_field(&path, old.with_text(&text)).with_field(&mark, problem);
+    /// Each object as its deployer applies it. The nodes are shared, and not copied.
+    pub(crate) fn applied_objects(&self) -> impl Iterator<Item = (Tree, FluxValues)> {
+        let fitting =
+            self.resources.iter().take_while(|object| budget::make_room(object.node.weight()).is_ok());
+        fitting.map(|object| {
+            let mut tree = Tree { node: object.node.clone(), repeated: object.repeated.clone() };
+            let mut values = FluxValues::default();
+            if object.kind() == "Secret" {
+                values.is_filled = has_unknown_value(object);
+                values.emptied = self.empty_undefined_variables(object, &mut tree.node);
             }
-        }
+            (tree, values)
+        })
     }
+
+    /// Removes the undefined variables of `secret` from the values in `node`. Returns [`FluxValues::emptied`].
+    fn empty_undefined_variables(&self, secret: &Resource, node: &mut Node) -> Vec<(Vec<String>, String)> {
+        let substitution = secret.substitution.as_ref().filter(|_| !self.unknowns.may_change_objects());
+        let Some(substitution) = substitution else { return Vec::new() };
+        let by = self.deployers.first().map_or_default(|deployer| visible(&deployer.object));
+        let reference = ObjectRef {
+            api_version: secret.api_version().to_owned(),
+            kind: secret.kind().to_owned(),
+            name: secret.name().to_owned(),
+            ..ObjectRef::default()
+        };
+
+        let mut emptied = Vec::new();
+        for value in substitution.emptied_values(&reference) {
+            let field: Vec<_> = steps(value.field).into_iter().flatten().collect();
+            let path: Vec<_> = field.iter().map(String::as_str).collect();
+            let Some(old) = node.field(&path) else { continue };
+
+            let without = |text: String, name: &&str| text.replace(&format!("${{{name}}}"), "");
+            let text = value.variables.iter().fold(old.text_at(&[]).to_owned(), without);
+            *node = node.with_field(&path, old.with_text(&text));
+            emptied.push((field, value.summary(&reference, &by)));
+        }
+        emptied
+    }
+}
+
+fn has_unknown_value(secret: &Resource) -> bool {
+    let is_unknown =
+        |text: &str| secret.unknown_variables.iter().any(|name| text.contains(&format!("${{{name}")));
+    let mut entries = ["data", "stringData"].into_iter().flat_map(|map| secret.node.entries_at(&[map]));
+    entries.any(|(_, value)| value.text().is_some_and(is_unknown))
 }

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use super::Facts;
-use crate::scan::makers::{Maker, Role, any_creates, lasting, overrule};
+use crate::rules::facts::Prediction;
+use crate::scan::makers::{Maker, Role, any_creates, combine, lasting, overrule};
 use crate::scan::unknown::is_unknown;
 use crate::scan::{Declaration, ObjectRef, SecretName};
 
@@ -83,30 +84,18 @@ impl Facts {
         texts.into_iter().filter(|text| is_unknown(text)).cloned().collect()
     }
 
-    /// The keys that `maker` writes to its Secret, or `None` if the complete list is unknown.
-    pub(crate) fn keys_of(&self, maker: &Maker) -> Option<BTreeSet<String>> {
-        let mut keys = maker.keys.clone()?;
-        if self.context.has_acme_issuer(maker) {
-            keys.remove("ca.crt");
-        }
-        Some(keys)
-    }
-
-    /// Whether `maker`, which is in this root, is certain to write `key`.
-    pub(crate) fn surely_writes(&self, maker: &Maker, key: &str) -> bool {
-        maker.known_keys().contains(key) && !self.context.may_omit(maker, key)
+    /// What `makers`, which are in this root, write together.
+    pub(crate) fn predict(&self, makers: &[&Maker]) -> Prediction {
+        combine(makers, |issuer| self.context.issuers.get(issuer).copied())
     }
 
     /// The keys that this root's makers of `secret` list, but that nothing is certain to write.
-    pub(super) fn uncertain_keys(&self, secret: &SecretName) -> BTreeSet<&str> {
+    pub(super) fn uncertain_keys(&self, secret: &SecretName) -> BTreeSet<String> {
         let (own, _) = self.split_makers(secret);
         let declared = self.listed_keys(secret, &[]);
-        let listed = own.iter().flat_map(|&maker| {
-            maker.known_keys().iter().filter(move |key| self.context.may_omit(maker, key)).map(String::as_str)
-        });
-        let is_certain =
-            |key: &str| declared.contains(key) || own.iter().any(|it| self.surely_writes(it, key));
-        listed.filter(|key| !is_certain(key)).collect()
+        let mut keys = self.predict(&own).optional_keys;
+        keys.retain(|key| !declared.contains(key.as_str()));
+        keys
     }
 
     /// The keys that `secret` will have, from all objects that write it and from `--made-elsewhere`. `None` if nothing
@@ -119,7 +108,7 @@ impl Facts {
             return None;
         }
         let borrowed = self.links.borrowed.get(secret).map(|borrowed| borrowed.keys.clone());
-        let sets = own.into_iter().map(|maker| self.keys_of(maker)).chain(borrowed).chain(declared);
+        let sets = [self.predict(&own).exact_keys().cloned()].into_iter().chain(borrowed).chain(declared);
         Some(sets.collect::<Option<Vec<_>>>()?.into_iter().flatten().collect())
     }
 

@@ -28,8 +28,9 @@ fn makers(objects: &[Value]) -> Makers {
 fn keys(objects: &[Value], namespace: &str, name: &str) -> String {
     let makers = makers(objects);
     let makers = makers.of_secret(namespace, name);
-    match combined_keys(&makers) {
-        Some(keys) => Vec::from_iter(keys).join(" "),
+    let (makers, _) = overrule(makers);
+    match combine(&makers, |_| None).exact_keys().filter(|_| any_creates(&makers)) {
+        Some(keys) => Vec::from_iter(keys.clone()).join(" "),
         None if makers.is_empty() => "-".to_owned(),
         None => "?".to_owned(),
     }

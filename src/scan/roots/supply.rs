@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use super::Root;
+use crate::rules::facts::Prediction;
 use crate::scan::SecretName;
 use crate::scan::makers::{Maker, Role, any_creates, overrule};
 use crate::scan::topology::{Arrival, Cluster, Inventory, Presence, RootId};
@@ -13,9 +14,8 @@ use crate::scan::unknown::is_unknown;
 pub(super) struct Lender<'a> {
     pub(super) root: &'a Root,
     pub(super) makers: Vec<&'a Maker>,
-    /// All keys that `makers` write, if those are known.
-    keys: Option<BTreeSet<String>>,
-    /// Whether any key may be among them.
+    prediction: Prediction,
+    /// Whether `makers` may write any key.
     may_write_any: bool,
 }
 
@@ -33,10 +33,9 @@ impl<'a> Lender<'a> {
     }
 
     fn new(root: &'a Root, makers: Vec<&'a Maker>) -> Option<Self> {
-        let sets: Option<Vec<_>> = makers.iter().map(|maker| root.facts().keys_of(maker)).collect();
-        let keys: Option<BTreeSet<_>> = sets.map(|sets| sets.into_iter().flatten().collect());
-        let may_write_any = keys.as_ref().is_none_or(|keys| keys.iter().any(|it| is_unknown(it)));
-        (!makers.is_empty()).then_some(Self { root, makers, keys, may_write_any })
+        let prediction = root.facts().predict(&makers);
+        let may_write_any = !prediction.is_complete || prediction.keys.iter().any(|it| is_unknown(it));
+        (!makers.is_empty()).then_some(Self { root, makers, prediction, may_write_any })
     }
 
     pub(super) fn creates(&self) -> bool {
@@ -44,7 +43,7 @@ impl<'a> Lender<'a> {
     }
 
     pub(super) fn lists(&self, key: &str) -> bool {
-        self.makers.iter().any(|maker| self.root.facts().surely_writes(maker, key))
+        self.prediction.has(key)
     }
 
     /// Whether the keys of `other` are lost if both are in one cluster.
@@ -54,13 +53,13 @@ impl<'a> Lender<'a> {
     }
 
     pub(super) fn may_write(&self, key: &str) -> bool {
-        self.may_write_any || self.keys.as_ref().is_some_and(|keys| keys.contains(key))
+        self.may_write_any || self.prediction.keys.contains(key)
     }
 }
 
 /// The keys that `lenders` write together, if all of those are known.
 pub(super) fn keys_of<'a>(lenders: impl IntoIterator<Item = &'a Lender<'a>>) -> Option<BTreeSet<String>> {
-    let sets: Vec<_> = lenders.into_iter().map(|it| it.keys.as_ref()).collect::<Option<_>>()?;
+    let sets: Vec<_> = lenders.into_iter().map(|it| it.prediction.exact_keys()).collect::<Option<_>>()?;
     Some(sets.into_iter().flatten().cloned().collect())
 }
 

@@ -21,13 +21,13 @@ use super::index::Index;
 use super::input_secret::{InputSecret, Writer};
 use super::manifest::{Manifest, Purpose};
 use super::origin::Origin;
-use crate::api::Kind;
 use crate::api::names::DATABASE_GROUP;
 use crate::api::secret_contract::EffectiveContract;
+use crate::api::{Kind, Message};
 use crate::cli::input::object::{Object, Place};
 use crate::cli::server::Server;
 use crate::format::is_dns_label;
-use crate::rules::facts::{ContractFacts, Lookup, SecretFacts};
+use crate::rules::facts::{ContractFacts, Doubt, Lookup, Prediction, SecretFacts};
 use crate::scan::ObjectRef;
 use crate::scan::collect::definitions::changes_maker;
 use crate::scan::makers::{Maker, Makers, Role, has_row, plural};
@@ -151,13 +151,14 @@ impl Commit {
         stored: &mut ContractFacts,
     ) -> Origin {
         let (makers, namespace) = (given.makers(), given.name.namespace.as_str());
+        let prediction = &mut facts.prediction;
         if let Lookup::Found(secret) = &stored.secret {
-            self.correct_predicted_keys(facts, &makers, namespace, secret);
+            self.correct_predicted_keys(prediction, &makers, namespace, secret);
         }
-        if matches!(stored.secret, Lookup::Forbidden | Lookup::Failed(_))
-            && let Some((_, policy)) = self.update_policy(&makers, namespace)
-        {
-            facts.may_keep_old_keys = policy.rules_out_updates();
+        let may_be_frozen = matches!(stored.secret, Lookup::Forbidden | Lookup::Failed(_))
+            && self.update_policy(&makers, namespace).is_some_and(|(_, policy)| policy.rules_out_updates());
+        if may_be_frozen {
+            prediction.doubt.get_or_insert(Doubt::MayKeepOldKeys);
         }
 
         let mut origin = Origin::Cluster { keys: Vec::new() };
@@ -168,16 +169,17 @@ impl Commit {
                 }
             }
             // The Secret stays unreadable, so that the result says why its keys are in doubt.
-            Fate::Written if facts.may_keep_old_keys && facts.produced_keys.is_some() => {}
+            Fate::Written if may_be_frozen && prediction.is_complete && !prediction.is_encrypted => {}
             Fate::Frozen { advice, keys } => {
                 origin = Origin::Frozen { advice, keys };
-                facts.produced_keys = None;
-                facts.sealed_keys = None;
+                prediction.is_complete = false;
             }
             Fate::Missing { deleted_by } => {
                 stored.secret = Lookup::Absent;
-                facts.deleted_by = deleted_by;
-                facts.made_by = None;
+                prediction.made_by = None;
+                if let Some(maker) = deleted_by {
+                    prediction.doubt = Some(deletion(&given.name.name, &maker));
+                }
             }
             Fate::Written => {
                 if matches!(stored.secret, Lookup::Found(_) | Lookup::Absent)
@@ -185,7 +187,7 @@ impl Commit {
                     && policy.has_orphaned()
                 {
                     origin = Origin::Orphaned { maker: maker.to_string() };
-                    facts.may_keep_old_keys = true;
+                    prediction.doubt.get_or_insert(Doubt::MayKeepOldKeys);
                 }
 
                 stored.secret = Lookup::NotInInput;
@@ -203,25 +205,26 @@ impl Commit {
         origin
     }
 
-    /// Corrects the keys that `facts` predict from the manifests with what `secret`, the Secret in the cluster, shows.
+    /// Corrects the keys that the manifests predict with what `secret`, the Secret in the cluster, shows.
     fn correct_predicted_keys(
         &self,
-        facts: &mut ContractFacts,
+        prediction: &mut Prediction,
         makers: &[&Maker],
         namespace: &str,
         secret: &SecretFacts,
     ) {
-        if let Some(keys) = &mut facts.produced_keys {
-            keys.extend(self.foreign_keys(makers, namespace, secret));
-        }
-        if frozen::is_annotated(secret, PATCH_ANNOTATION)
-            && let Some(keys) = &mut facts.sealed_keys
-            && makers.iter().any(|maker| maker.object.kind == "SealedSecret")
+        let is_of_kind = |maker: &Maker, kind| maker.object.kind == kind;
+        if !prediction.is_encrypted {
+            prediction.keys.extend(self.foreign_keys(makers, namespace, secret));
+        } else if frozen::is_annotated(secret, PATCH_ANNOTATION)
+            && makers.iter().any(|maker| is_of_kind(maker, "SealedSecret"))
         {
-            keys.extend(secret.data.keys().cloned());
+            prediction.keys.extend(secret.data.keys().cloned());
         }
-        facts.may_lack_ca = !secret.data.contains_key("ca.crt")
-            && makers.iter().all(|maker| maker.object.kind == "Certificate");
+        if !secret.data.contains_key("ca.crt") && makers.iter().all(|maker| is_of_kind(maker, "Certificate"))
+        {
+            prediction.doubt.get_or_insert(Doubt::MayLackCa);
+        }
     }
 
     /// Decides what `makers`, the Secret's makers in the input, do to `stored`, the Secret in the cluster.
@@ -357,6 +360,15 @@ pub(super) fn is_compared(manifest: &Manifest) -> bool {
         && groups.contains(&group)
         && has_row(group, kind)
         && kind != "ClusterExternalSecret"
+}
+
+fn deletion(secret: &str, maker: &str) -> Doubt {
+    Doubt::Missing(Message {
+        summary: format!("Secret \"{secret}\" will be deleted, because {maker} names another Secret now")
+            .into(),
+        remedy: "use the Secret's new name in the contract and its workloads too, or keep the old name"
+            .into(),
+    })
 }
 
 /// Whether one of `makers` is of a kind that can make its Secret by creating an ExternalSecret.

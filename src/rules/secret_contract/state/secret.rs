@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 
 use super::Verdict;
+use crate::api::Message;
 use crate::api::conditions::ContractReason;
 use crate::api::secret_contract::EffectiveContract;
-use crate::go::quote::quote_bounded;
-use crate::rules::facts::{ContractFacts, Lookup, SecretFacts};
+use crate::rules::facts::{ContractFacts, Doubt, Lookup, SecretFacts};
 
 /// Computes the `SecretExists` condition.
 pub(super) fn exists(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> Verdict {
@@ -18,23 +18,16 @@ pub(super) fn exists(contract: &EffectiveContract<'_>, facts: &ContractFacts) ->
         }
         Lookup::Found(_) => Verdict::yes(ContractReason::SecretFound, format!("Secret \"{name}\" exists")),
         Lookup::Absent => {
-            let verdict = Verdict::no(ContractReason::SecretNotFound, absence(name, facts));
-            verdict.advising(advice_for_missing(contract, facts))
+            let Message { summary, remedy } = absence(contract, facts);
+            Verdict::no(ContractReason::SecretNotFound, summary).advising(remedy)
         }
         other => unknown(contract, other, facts),
     }
 }
 
-fn absence(name: &str, facts: &ContractFacts) -> String {
-    match &facts.deleted_by {
-        Some(maker) => format!("Secret \"{name}\" will be deleted, because {maker} names another Secret now"),
-        None => format!("Secret \"{name}\" does not exist"),
-    }
-}
-
 /// The verdict for everything that depends on a sync that the sync guard still refuses.
 pub(super) fn awaiting_sync(facts: &ContractFacts) -> Option<Verdict> {
-    if !facts.may_release_sync {
+    if !matches!(facts.prediction.doubt, Some(Doubt::AwaitsSync)) {
         return None;
     }
     let summary = "The ExternalSecret cannot sync now, but might once this contract is applied: Covenant refuses syncs \
@@ -43,19 +36,21 @@ pub(super) fn awaiting_sync(facts: &ContractFacts) -> Option<Verdict> {
     Some(Verdict::unknown(ContractReason::Pending, summary).advising(remedy))
 }
 
-/// The advice for a missing Secret. If another object should create the Secret, the advice points to that object.
-fn advice_for_missing(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> String {
-    if let Some(name) = &facts.generated_name {
-        format!("kustomize has named it {}, so the contract must refer to that name", quote_bounded(name))
-    } else if facts.deleted_by.is_some() {
-        "use the Secret's new name in the contract and its workloads too, or keep the old name".to_owned()
-    } else if let Some(maker) = &facts.made_by {
+/// Describes a missing Secret. If another object should create the Secret, the advice points to that object.
+fn absence(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> Message {
+    if let Some(Doubt::Missing(message)) = &facts.prediction.doubt {
+        return message.clone();
+    }
+
+    let remedy = if let Some(maker) = &facts.prediction.made_by {
         format!("{maker} is expected to make it: apply that object, and check its status")
     } else if let Some(producer) = contract.external_secret.and_then(|reference| reference.name) {
         format!("ExternalSecret \"{producer}\" is expected to make it: see the condition ExternalSecretReady")
     } else {
         ContractReason::SecretNotFound.next_step().to_owned()
-    }
+    };
+    let name = contract.secret_name.unwrap_or_default();
+    Message { summary: format!("Secret \"{name}\" does not exist").into(), remedy: remedy.into() }
 }
 
 /// Returns the contract's Secret. If it is missing or unreadable, returns the Unknown verdict for the conditions that need
@@ -64,14 +59,13 @@ pub(super) fn content<'a>(
     contract: &EffectiveContract<'_>,
     facts: &'a ContractFacts,
 ) -> Result<&'a SecretFacts, Verdict> {
-    let name = contract.secret_name.unwrap_or_default();
     match &facts.secret {
         Lookup::Found(secret) => Ok(secret),
-        Lookup::Absent => Err(Verdict::unknown(
-            ContractReason::SecretNotFound,
-            format!("There is nothing to evaluate: {}", absence(name, facts)),
-        )
-        .advising(advice_for_missing(contract, facts))),
+        Lookup::Absent => {
+            let Message { summary, remedy } = absence(contract, facts);
+            let summary = format!("There is nothing to evaluate: {summary}");
+            Err(Verdict::unknown(ContractReason::SecretNotFound, summary).advising(remedy))
+        }
         other => Err(unknown(contract, other, facts)),
     }
 }
@@ -79,8 +73,8 @@ pub(super) fn content<'a>(
 /// Predicts the Secret's keys from its encrypted manifest, or from the object that creates it. Also returns what to call the
 /// Secret in messages, such as "sealed Secret".
 pub(super) fn future_keys(facts: &ContractFacts) -> Option<(&BTreeSet<String>, &'static str)> {
-    let sealed = facts.sealed_keys.as_ref().map(|keys| (keys, "sealed Secret"));
-    sealed.or_else(|| facts.produced_keys.as_ref().map(|keys| (keys, "Secret that will be made")))
+    let noun = if facts.prediction.is_encrypted { "sealed Secret" } else { "Secret that will be made" };
+    Some((facts.prediction.exact_keys()?, noun))
 }
 
 /// The Secret's type, or the type that it will be created with. `None` if unknown.
@@ -88,7 +82,7 @@ pub(super) fn type_(facts: &ContractFacts) -> Option<&str> {
     match &facts.secret {
         Lookup::Found(secret) => Some(&secret.type_),
         Lookup::Absent => None,
-        _ => facts.future_type.as_deref(),
+        _ => facts.prediction.type_.as_deref(),
     }
 }
 
@@ -104,60 +98,46 @@ fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts
     if let Some(verdict) = awaiting_sync(facts) {
         return verdict;
     }
-    if let Some(doubt) = &facts.doubt {
-        return Verdict::unknown(ContractReason::NotInInput, doubt.summary.to_string())
-            .advising(doubt.remedy.clone());
-    }
-
+    let prediction = &facts.prediction;
     let name = contract.secret_name.unwrap_or_default();
-    let made = format!(
-        "managed by {} in the checked manifests",
-        facts.made_by.as_deref().unwrap_or("an ExternalSecret")
-    );
+    let maker = prediction.made_by.as_deref().unwrap_or("an ExternalSecret");
+    let made = format!("Secret \"{name}\" is managed by {maker} in the checked manifests");
+    let is_unseen = matches!(secret, Lookup::NotInInput);
+    let has_all = contract.keys.iter().any(|key| key.required)
+        && prediction.exact_keys().is_some_and(|keys| missing_from(contract, keys).is_empty());
+    let needs_ca = contract.keys.iter().any(|key| key.required && key.name == Some("ca.crt"));
 
-    let Some((keys, _)) = future_keys(facts) else {
-        if facts.made_by.is_some() && matches!(secret, Lookup::NotInInput) {
-            let summary = format!("Secret \"{name}\" is {made}. That object does not list the Secret's keys");
-            return Verdict::unknown(ContractReason::NotInInput, summary)
-                .advising("apply that object, then use --server to check the Secret in your cluster");
+    let (summary, remedy) = match &prediction.doubt {
+        Some(Doubt::Unknown(message)) => (message.summary.to_string(), &*message.remedy),
+        Some(Doubt::MayLackCa) if has_all && needs_ca => (
+            format!(
+                "{made}. The Secret has no \"ca.crt\" in the cluster, and cert-manager writes that key only if the issuer \
+                 returns a CA certificate"
+            ),
+            "use an issuer that returns a CA certificate, or do not require the key",
+        ),
+        Some(Doubt::MayKeepOldKeys) if has_all && is_unseen => (
+            format!("{made}. That object syncs only once, so it might never write this Secret"),
+            "values are not checked; after you apply the manifests, check that the Secret exists",
+        ),
+        Some(Doubt::MayKeepOldKeys) if has_all => (
+            format!(
+                "{made}. That object does not update an existing Secret, so keys that were added to it later might be \
+                 missing. The Secret cannot be read to find out"
+            ),
+            "check with an account that may get the Secret",
+        ),
+        _ if prediction.is_complete => {
+            let encrypted = format!("Secret \"{name}\" is part of the input only in encrypted form");
+            let form = if prediction.is_encrypted { encrypted } else { made };
+            let keys = if has_all { "and include every required key" } else { "but not their values" };
+            (format!("{form}: its keys are known, {keys}"), "values are not checked")
         }
-        return Verdict::unread(&format!("Secret \"{name}\""), secret);
+        _ if prediction.made_by.is_some() && is_unseen => (
+            format!("{made}. That object does not list the Secret's keys"),
+            "apply that object, then use --server to check the Secret in your cluster",
+        ),
+        _ => return Verdict::unread(&format!("Secret \"{name}\""), secret),
     };
-
-    let has_all = contract.keys.iter().any(|key| key.required) && missing_from(contract, keys).is_empty();
-    if has_all
-        && facts.may_lack_ca
-        && contract.keys.iter().any(|key| key.required && key.name == Some("ca.crt"))
-    {
-        let summary = format!(
-            "Secret \"{name}\" is {made}. The Secret has no \"ca.crt\" in the cluster, and cert-manager writes that key only \
-             if the issuer returns a CA certificate"
-        );
-        return Verdict::unknown(ContractReason::NotInInput, summary)
-            .advising("use an issuer that returns a CA certificate, or do not require the key");
-    }
-
-    if has_all && facts.may_keep_old_keys && matches!(secret, Lookup::NotInInput) {
-        let summary = format!(
-            "Secret \"{name}\" is {made}. That object syncs only once, so it might never write this Secret"
-        );
-        return Verdict::unknown(ContractReason::NotInInput, summary)
-            .advising("values are not checked; after you apply the manifests, check that the Secret exists");
-    }
-    if has_all && facts.may_keep_old_keys {
-        let summary = format!(
-            "Secret \"{name}\" is {made}. That object does not update an existing Secret, so keys that were \
-             added to it later might be missing. The Secret cannot be read to find out"
-        );
-        return Verdict::unknown(ContractReason::NotInInput, summary)
-            .advising("check with an account that may get the Secret");
-    }
-
-    let keys = if has_all { "and include every required key" } else { "but not their values" };
-    let form = if facts.sealed_keys.is_some() { "part of the input only in encrypted form" } else { &made };
-    Verdict::unknown(
-        ContractReason::NotInInput,
-        format!("Secret \"{name}\" is {form}: its keys are known, {keys}"),
-    )
-    .advising("values are not checked")
+    Verdict::unknown(ContractReason::NotInInput, summary).advising(remedy.to_owned())
 }
