@@ -91,10 +91,10 @@ impl<'a> Doubts<'a> {
         let creators: Vec<_> =
             writers.iter().filter(|id| creates(self.index.manifest(**id), secret)).collect();
         let own: BTreeSet<_> = creators.iter().map(|id| id.root).collect();
-        let users = contracts.iter().filter(|id| !own.contains(&id.root) && id.root != Index::FILES);
+        let users = contracts.iter().filter(|id| !own.contains(&id.root));
 
         let users: Vec<_> = users.map(|id| self.home(*id)).collect::<BTreeSet<_>>().into_iter().collect();
-        let creators = creators.iter().map(|id| self.home(**id)).filter(|root| *root != Index::FILES);
+        let creators = creators.iter().map(|id| self.home(**id));
         let creators: Vec<_> = creators.collect::<BTreeSet<_>>().into_iter().collect();
         for &user in users.iter().filter(|_| !creators.is_empty()) {
             let doubt = self.find(Demand { user, others: &users, is_declared }, secret, &creators);

@@ -9,6 +9,7 @@ mod estate;
 mod guesses;
 mod loose;
 mod matrix;
+mod property;
 mod scan;
 mod sealed;
 mod traps;
