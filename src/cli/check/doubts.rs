@@ -8,8 +8,10 @@ use super::input_secret::InputSecret;
 use super::manifest::Manifest;
 use crate::api::Message;
 use crate::rules::text::first_of;
+use crate::scan::collect::order::Schedule;
 use crate::scan::makers::{Maker, REMOVE_MANIFEST, Reach, Role, blocked_sealed_secret};
 use crate::scan::topology::{Arrival, Cause, Cluster, Demand, Overlap, Presence, RootId};
+use crate::scan::unknown::Unknown;
 use crate::scan::{Declarations, SecretName};
 
 /// The maximum number of roots that a message names.
@@ -59,7 +61,25 @@ impl<'a> Doubts<'a> {
     pub(crate) fn get(&self, contract: ObjectId, secret: &InputSecret<'_>) -> Option<Gap> {
         let doubt = self.all.get(&(self.home(contract), &secret.name));
         let doubt = doubt.filter(|it| !it.only_explains_absence || secret.writers.is_empty());
-        self.conflict(secret).or_else(|| doubt.cloned())
+        self.conflict(secret).or_else(|| doubt.cloned()).or_else(|| self.may_be_dropped(contract, secret))
+    }
+
+    /// The doubt about a manifest of the Secret that its deployer may not apply with the contract.
+    fn may_be_dropped(&self, contract: ObjectId, secret: &InputSecret<'_>) -> Option<Gap> {
+        let writer = secret.writers.iter().find(|it| it.maker.is_plain())?;
+        let [user, maker] = [contract.root, writer.root].map(|root| &self.index.sources[root].root);
+        let schedule = Schedule::of_object(&writer.manifest.object().value);
+        let may_part = maker.unknowns.has(&[Unknown::Selection, Unknown::Namespaces])
+            || user.unknowns.has(&[Unknown::Namespaces]);
+
+        let (cause, remedy) = if schedule.is_some_and(|it| !it.is_installed_by(maker.installer)) {
+            ("is a hook that an installation skips", "remove the hook, or make the Secret in another way")
+        } else if may_part && writer.root != contract.root {
+            ("may be dropped or moved by a step that was skipped", "check the rendered manifests instead")
+        } else {
+            return None;
+        };
+        Some(Message { summary: format!("{} {cause}", secret.name).into(), remedy: remedy.into() }.into())
     }
 
     /// The doubt about a Secret that a SealedSecret is to make, although a manifest defines it. The first to be applied wins.

@@ -14,10 +14,12 @@ use crate::rules::facts::{ContractFacts, Doubt, Lookup, Prediction, SecretFacts}
 use crate::rules::world::World as _;
 use crate::scan::SecretName;
 use crate::scan::makers::{self, Maker, Role};
+use crate::scan::topology::RootId;
 use crate::scan::unknown::is_unknown;
 
 /// An object that creates the Secret or writes keys into it.
 pub(crate) struct Writer<'a> {
+    pub(crate) root: RootId,
     pub(crate) manifest: &'a Manifest,
     pub(crate) maker: Cow<'a, Maker>,
 }
@@ -47,9 +49,11 @@ impl<'a> InputSecret<'a> {
         for id in ids {
             let manifest = view.index.manifest(id);
             let makers = manifest.makers.iter().map(|maker| with_instance(view, maker));
-            writers.extend(
-                makers.filter(|it| it.makes(namespace, name)).map(|maker| Writer { manifest, maker }),
-            );
+            writers.extend(makers.filter(|it| it.makes(namespace, name)).map(|maker| Writer {
+                root: id.root,
+                manifest,
+                maker,
+            }));
         }
         writers.sort_by_cached_key(|it| it.maker.object.identity());
 

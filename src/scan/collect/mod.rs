@@ -11,7 +11,7 @@ pub(super) mod injection;
 pub(super) mod invalid;
 pub(super) mod links;
 pub(super) mod mounts;
-pub(super) mod order;
+pub(crate) mod order;
 pub(super) mod paths;
 pub(super) mod registry;
 pub(super) mod row;

@@ -82,6 +82,10 @@ impl Timing {
         timing.ranked(annotations.get(ARGO_WAVE).or_else(|| annotations.get("helm.sh/hook-weight")))
     }
 
+    fn is_installed(&self) -> bool {
+        self.phases.first().is_some_and(|phase| *phase <= Phase::After)
+    }
+
     fn ranked(mut self, rank: Option<&Value>) -> Self {
         self.phases.sort();
         match rank.map_or(Some(0), |rank| rank.as_i64().or_else(|| rank.as_str()?.parse().ok())) {
@@ -126,6 +130,23 @@ impl Schedule {
                 .any(|event| matches!(event, "post-delete" | "PostDelete")),
         };
         (schedule != Self::default()).then_some(schedule)
+    }
+
+    /// Whether the first installation applies the object. It leaves out a hook such as `Skip` or `test`.
+    pub(crate) fn is_installed_by(&self, installer: Installer) -> bool {
+        is_argo(installer, self.has_argo_annotation)
+            .is_none_or(|is_argo| if is_argo { self.argo.is_installed() } else { self.helm.is_installed() })
+    }
+}
+
+/// Whether the annotations of Argo CD count, and not those of Helm. `None` if neither do.
+const fn is_argo(installer: Installer, asks_for_argo: bool) -> Option<bool> {
+    match installer {
+        Installer::ArgoCd => Some(true),
+        Installer::Helm => Some(false),
+        Installer::AnyForChart | Installer::Unknown => Some(asks_for_argo),
+        Installer::AnyForFolder if asks_for_argo => Some(true),
+        Installer::AnyForFolder | Installer::Unordered => None,
     }
 }
 
@@ -176,13 +197,12 @@ impl Order {
     /// Whether Argo CD, and not Helm, orders the two objects. `None` if neither does.
     pub(crate) fn is_ordered_by_argo(&self, one: &ObjectRef, other: &ObjectRef) -> Option<bool> {
         let asks_for_argo = [one, other].iter().any(|object| self.schedule_of(object).has_argo_annotation);
-        match self.common_installer(one, other)? {
-            Installer::ArgoCd => Some(true),
-            Installer::Helm => Some(false),
-            Installer::AnyForChart | Installer::Unknown => Some(asks_for_argo),
-            Installer::AnyForFolder if asks_for_argo => Some(true),
-            Installer::AnyForFolder | Installer::Unordered => None,
-        }
+        is_argo(self.common_installer(one, other)?, asks_for_argo)
+    }
+
+    /// See [`Schedule::is_installed_by`].
+    pub(crate) fn installs(&self, object: &ObjectRef) -> bool {
+        self.schedules.get(&object.id).is_none_or(|it| it.is_installed_by(self.installation_of(object).1))
     }
 
     /// Whether `user` runs at an event for which `maker` is not applied, or no longer exists.
@@ -191,10 +211,8 @@ impl Order {
         let schedules = [user, maker].map(|object| self.schedule_of(object));
         let runs_after_deletion = schedules[0].runs_after_deletion;
         let [needed, made] = schedules.map(|schedule| if is_argo { schedule.argo } else { schedule.helm });
-        let is_installed =
-            |timing: &Timing| timing.phases.first().is_some_and(|phase| *phase <= Phase::After);
         let has_other_event = needed.phases.iter().any(|phase| !made.phases.contains(phase));
-        is_installed(&needed) && !is_installed(&made)
+        needed.is_installed() && !made.is_installed()
             || runs_after_deletion && !made.is_hook
             || !is_argo && made.is_deleted_on_success && has_other_event
     }

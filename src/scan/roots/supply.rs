@@ -42,6 +42,11 @@ impl<'a> Lender<'a> {
         any_creates(&self.makers)
     }
 
+    /// Whether it creates the Secret with an object that is installed, unlike a hook that is skipped.
+    pub(super) fn installs(&self) -> bool {
+        self.makers.iter().any(|it| it.role != Role::Merges && self.root.facts().order.installs(&it.object))
+    }
+
     pub(super) fn lists(&self, key: &str) -> bool {
         self.prediction.has(key)
     }

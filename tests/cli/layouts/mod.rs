@@ -5,6 +5,7 @@ mod common;
 mod content;
 mod cover;
 mod deployers;
+mod dropped;
 mod estate;
 mod guesses;
 mod loose;

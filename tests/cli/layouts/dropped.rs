@@ -1,0 +1,62 @@
+//! Tests that both commands doubt a Secret which its deployer may not apply, and agree on what fails.
+
+use serde_json::json;
+
+use super::deployers::{application, application_set, local};
+use super::estate::{manifest, workload};
+use super::{READY, UNKNOWN, deploy, whole};
+use crate::repository::Repository;
+
+#[test]
+fn a_secret_that_argo_cd_skips_is_not_known_to_exist() {
+    for (hook, is_applied) in [("Skip", false), ("PostDelete", false), ("PreSync", true)] {
+        let mut secret = whole();
+        secret["metadata"]["annotations"] = json!({"argocd.argoproj.io/hook": hook});
+
+        let together = [workload("shop", "shop"), vec![secret.clone()]].concat();
+        let one_root = [("web", &together[..]), ("argocd", &[deploy("web", local())])];
+        let deployers = [deploy("web", local()), deploy("keys", local())];
+        let two_roots = [("web", &workload("shop", "shop")[..]), ("keys", &[secret]), ("argocd", &deployers)];
+
+        for folders in [&one_root[..], &two_roots] {
+            let repository = Repository::with_folders("skipped-hook", folders);
+            assert_eq!(repository.scanned(&[]) == "Ok", is_applied, "{hook}");
+            assert_eq!(repository.checked(&["."]), [if is_applied { READY } else { UNKNOWN }], "{hook}");
+        }
+    }
+}
+
+#[test]
+fn neither_is_one_that_the_selector_of_a_generator_may_drop() {
+    let folders = [("web", &workload("shop", "shop")[..]), ("keys", &[whole()])];
+    let repository = Repository::with_folders("selector", &folders);
+    let mut generator = json!({"list": {"elements": [{"folder": "keys"}]}});
+
+    for is_selected in [false, true] {
+        if is_selected {
+            generator["selector"] = json!({"matchLabels": {"folder": "other"}});
+        }
+        let keys =
+            application_set("keys", generator.clone(), application("keys", "{{.folder}}", "shop", local()));
+        repository.folder("argocd", &[deploy("web", local()), keys]);
+
+        assert_eq!(repository.scanned(&[]) == "Ok", !is_selected);
+        assert_eq!(repository.checked(&["."]), [if is_selected { UNKNOWN } else { READY }]);
+    }
+}
+
+#[test]
+fn an_acme_issuer_of_another_root_gives_no_ca_certificate() {
+    let spec = json!({"secretName": "shop", "issuerRef": {"kind": "ClusterIssuer", "name": "main"}});
+    let certificate = manifest("cert-manager.io/v1", "Certificate", "shop", "shop", json!({"spec": spec}));
+    let [_, mut contract] = workload("shop", "shop").try_into().unwrap();
+    contract["spec"]["requiredKeys"] = json!([{"name": "ca.crt"}]);
+    let deployers = [deploy("web", local()), deploy("issuers", local())];
+    let repository =
+        Repository::with_folders("acme", &[("web", &[certificate, contract]), ("argocd", &deployers)]);
+
+    for (kind, expected) in [("ca", UNKNOWN), ("acme", "SecretContract False KeysInvalid")] {
+        let issuer = manifest("cert-manager.io/v1", "ClusterIssuer", "main", "", json!({"spec": {kind: {}}}));
+        assert_eq!(repository.folder("issuers", &[issuer]).checked(&["."]), [expected]);
+    }
+}
