@@ -23,13 +23,15 @@ pub(crate) struct Gap {
     pub(crate) message: Message,
     /// The root that makes the Secret for the contract's cluster, if a name and a server are the same.
     pub(crate) guessed: Option<RootId>,
+    /// Whether the contract's Secret is surely not the one that is meant for it.
+    pub(crate) is_conflict: bool,
     /// Whether this holds only in a cluster that gets no maker of the Secret.
     only_explains_absence: bool,
 }
 
 impl From<Message> for Gap {
     fn from(message: Message) -> Self {
-        Self { message, guessed: None, only_explains_absence: false }
+        Self { message, guessed: None, is_conflict: false, only_explains_absence: false }
     }
 }
 
@@ -85,19 +87,30 @@ impl<'a> Doubts<'a> {
     /// The doubt about a Secret that a SealedSecret is to make, although a manifest defines it. The first to be applied wins.
     fn conflict(&self, secret: &InputSecret<'_>) -> Option<Gap> {
         let (sealed, plain) = blocked_sealed_secret(secret.makers())?;
-        let place = |maker: &Maker| {
-            Some(secret.writers.iter().find(|it| it.maker.object == maker.object)?.manifest.place())
-        };
-        let places @ [_, manifest] = &[place(sealed)?, place(plain)?];
+        let writer = |maker: &Maker| secret.writers.iter().find(|it| it.maker.object == maker.object);
+        let [sealed, plain] = [writer(sealed)?, writer(plain)?];
+        let [own, other] = [sealed, plain].map(|it| it.manifest.place());
         // A loose manifest is kubeseal's input, and has the values that were sealed.
-        if places.iter().any(|it| self.folders.contains_key(&it.file)) {
+        if self.folders.contains_key(&own.file) || self.folders.contains_key(&other.file) {
             return None;
         }
 
-        let manifest = manifest.file_and_line();
-        let summary =
-            format!("{} has no effect in a cluster that also gets the Secret at {manifest}", sealed.object);
-        Some(Message { summary: summary.into(), remedy: REMOVE_MANIFEST.into() }.into())
+        let topology = &self.index.topology;
+        let is_conflict = if sealed.root == plain.root {
+            sealed.root != Index::FILES || own.file == other.file
+        } else {
+            let clusters = &topology.placement(plain.root).clusters;
+            clusters.iter().any(|cluster| topology.arrival(sealed.root, cluster) == Arrival::Surely)
+        };
+        let summary = format!(
+            "{} has no effect in a cluster that also gets the Secret at {}",
+            sealed.maker.object,
+            other.file_and_line()
+        );
+        Some(Gap {
+            is_conflict,
+            ..Message { summary: summary.into(), remedy: REMOVE_MANIFEST.into() }.into()
+        })
     }
 
     /// The root as which the scan knows an object. The files of most loose folders are checked as one set.

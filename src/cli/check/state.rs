@@ -3,9 +3,12 @@
 use super::contract_source::ContractSource;
 use super::origin::Origin;
 use super::report::{Condition, Entry, Finding, Part, Violation, WorkloadFinding};
+use crate::api::Message;
 use crate::api::conditions::{ConditionStatus, ContractCondition, ContractReason};
+use crate::cli::input::object::Object;
 use crate::rules::finding::Severity;
 use crate::rules::secret_contract::state::{self, Report};
+use crate::scan::ScanReason;
 
 /// Copies a contract's conditions and findings from `report` into `entry`. Unlike in the contract's status, long lists are
 /// not truncated.
@@ -39,6 +42,20 @@ pub(crate) fn describe(entry: &mut Entry, report: &Report, source: ContractSourc
     entry.workload_findings = report.workload_findings.iter().map(workload_finding).collect();
     entry.findings.extend(notes(report, source));
     unknown(entry, report, source, strict);
+}
+
+/// Fails a contract whose Secret another manifest takes from its maker. The values may pass, but are not the intended ones.
+pub(crate) fn add_conflict(entry: &mut Entry, conflict: &Message, contract: &Object) {
+    let reason = ScanReason::MakerConflict.as_str();
+    let finding = Finding::new(Severity::Error, reason, &conflict.summary, &conflict.remedy);
+    entry.findings.push(finding.in_place(&contract.place_of(["spec", "secretRef", "name"])));
+
+    let status = ConditionStatus::False;
+    entry.ready = Some(status);
+    let is_open = |it: &&mut Condition| it.type_ == ContractCondition::Ready.as_str() && it.status != status;
+    if let Some(ready) = entry.conditions.iter_mut().find(is_open) {
+        *ready = Condition { status, reason, message: conflict.to_string(), ..*ready };
+    }
 }
 
 fn violation(found: &state::Violation) -> Violation {

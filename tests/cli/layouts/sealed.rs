@@ -2,10 +2,12 @@
 
 use serde_json::{Value, json};
 
-use super::deployers::{local, named};
+use super::deployers::{clusters_with, local, named, to_clusters};
 use super::estate::{kustomized, manifest, workload};
 use super::{CONFLICT, READY, UNKNOWN, deploy, whole, without_token};
 use crate::repository::Repository;
+
+const NOT_READY: &str = "SecretContract False MakerConflict";
 
 fn sealed() -> Value {
     let text = format!("AgB{}", "A".repeat(801));
@@ -27,12 +29,15 @@ fn a_sealed_secret_without_effect_is_a_conflict_and_keeps_the_contract_from_bein
     assert_eq!(repository.scanned(&[]), format!("Warning; {CONFLICT}"));
 
     for path in [".", "web/all.yaml"] {
-        assert_eq!(repository.checked(&[path]), [UNKNOWN]);
-        repository.run(&["check", path, "--strict"]).assert_code(1).assert_prints("has no effect");
+        assert_eq!(repository.checked(&[path]), [NOT_READY]);
+        repository.run(&["check", path]).assert_code(1).assert_prints("has no effect");
         repository.run(&["scan", path, "--strict"]).assert_code(1).assert_prints("use an existing Secret");
     }
 
-    assert_eq!(in_one_kustomization(without_token()).checked(&["."]), ["SecretContract False KeysInvalid"]);
+    assert_eq!(
+        in_one_kustomization(without_token()).checked(&["."]),
+        ["SecretContract False KeysInvalid MakerConflict"]
+    );
 }
 
 #[test]
@@ -42,6 +47,10 @@ fn the_two_conflict_across_roots_only_in_one_cluster() {
 
     repository.folder("argocd", &[deploy("web", local()), deploy("keys", local())]);
     assert_eq!(repository.scanned(&[]), format!("Warning; {CONFLICT}"));
+    assert_eq!(repository.checked(&["."]), [NOT_READY]);
+
+    let everywhere = to_clusters("keys", "keys", "shop", clusters_with(json!({"tier": "live"})));
+    repository.folder("argocd", &[deploy("web", named("live")), everywhere]);
     assert_eq!(repository.checked(&["."]), [UNKNOWN]);
 
     repository.folder("argocd", &[deploy("web", named("test")), deploy("keys", named("live"))]);
