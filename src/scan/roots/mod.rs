@@ -32,6 +32,7 @@ pub(crate) const DEFAULT_RELEASE: &str = "release-name";
 
 /// A set of manifests that is applied as one unit, such as an overlay or an Argo CD Application.
 #[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent of each other")]
 pub(crate) struct Root {
     pub(crate) outline: Outline,
     /// The root's place in `topology`. [`Roots::new`] sets both.
@@ -39,6 +40,8 @@ pub(crate) struct Root {
     pub(crate) topology: Rc<Topology>,
     /// Whether the root is only the defaults of a chart that has values files for its environments.
     pub(crate) is_bare: bool,
+    /// Whether the root is a folder without a kustomization, which nothing deploys and which deploys nothing.
+    pub(crate) is_loose: bool,
     /// What the scan does not know about the objects, because it skipped a file or a step here or in a root that deploys
     /// this one. Empty with `--complete`.
     pub(crate) unknowns: Unknowns,

@@ -3,8 +3,8 @@
 use serde_json::json;
 
 use super::deployers::{application, application_set, local};
-use super::estate::{manifest, workload};
-use super::{READY, UNKNOWN, deploy, whole};
+use super::estate::{kustomized, manifest, workload};
+use super::{READY, UNKNOWN, deploy, whole, without_token};
 use crate::repository::Repository;
 
 #[test]
@@ -58,5 +58,37 @@ fn an_acme_issuer_of_another_root_gives_no_ca_certificate() {
     for (kind, expected) in [("ca", UNKNOWN), ("acme", "SecretContract False KeysInvalid")] {
         let issuer = manifest("cert-manager.io/v1", "ClusterIssuer", "main", "", json!({"spec": {kind: {}}}));
         assert_eq!(repository.folder("issuers", &[issuer]).checked(&["."]), [expected]);
+    }
+}
+
+#[test]
+fn a_deployed_patch_that_does_not_apply_fails_both_commands() {
+    let patch = manifest("v1", "Service", "gone", "shop", json!({}));
+    let objects = [workload("shop", "shop"), vec![whole()]].concat();
+    let files = kustomized("web", &objects, json!({"patches": [{"patch": patch.to_string()}]}));
+    let repository = Repository::with_layout("failed-patch", &files);
+    repository.run(&["scan", "."]).assert_code(0);
+
+    repository.folder("argocd", &[deploy("web", local())]);
+    repository.run(&["scan", "."]).assert_code(2).assert_prints("the build fails: ");
+    repository.run(&["check", "."]).assert_code(2);
+
+    repository.commit();
+    repository.folder("other", &[whole()]).run(&["scan", ".", "--base", "HEAD"]).assert_code(0);
+}
+
+#[test]
+fn a_loose_folder_gets_the_secret_of_its_own_subtree_in_both_commands() {
+    let web = workload("shop", "shop");
+    let folders = [("dev/web", &web[..]), ("dev/secrets", &[whole()]), ("prod/web", &web)];
+    let repository = Repository::with_folders("subtrees", &folders);
+
+    repository.folder("prod/secrets", &[whole()]);
+    assert_eq!(repository.scanned(&[]), "Ok");
+
+    repository.folder("prod/secrets", &[without_token()]);
+    for command in ["scan", "check"] {
+        let run = repository.run(&[command, "."]);
+        run.assert_code(1).assert_prints("prod/web");
     }
 }
