@@ -28,7 +28,7 @@ mod selection;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 pub(crate) use self::cluster::{Arrival, Cluster, ClusterId};
 pub(crate) use self::cover::{Cause, Demand};
@@ -59,6 +59,28 @@ pub(crate) struct Outline {
     pub(crate) inventory: Inventory,
     /// Whether the root has an object of Flux or Argo CD that deploys to another cluster than its own.
     pub(crate) deploys_remotely: bool,
+}
+
+impl Outline {
+    /// Whether `entry` deploys this root, and only to its own cluster. An object that both define does not part them then.
+    fn stays_with(&self, entry: &Self) -> bool {
+        self.id != entry.id
+            && self.entries.contains(&entry.id)
+            && self.routes.iter().all(|route| route.destination == Destination::Local)
+    }
+
+    /// For each of `roots`, whether it is the alternative of another.
+    pub(crate) fn have_alternatives(roots: &[&Self]) -> Vec<bool> {
+        let mut holders = HashMap::<_, Vec<&Self>>::new();
+        for root in roots {
+            root.inventory.objects().for_each(|object| holders.entry(object).or_default().push(root));
+        }
+        holders.retain(|_, roots| match roots.as_slice() {
+            [one, other] => !one.stays_with(other) && !other.stays_with(one),
+            all => all.len() > 1,
+        });
+        roots.iter().map(|root| root.inventory.objects().any(|object| holders.contains_key(object))).collect()
+    }
 }
 
 /// How certain it is that a root is applied to any cluster.
@@ -143,7 +165,7 @@ impl Topology {
         let (own, their) = (&self.roots[user], &self.roots[other]);
         let overlap = if user == other {
             Overlap::SameRoot
-        } else if !self.alternatives.between(user, other) {
+        } else if !self.alternatives.between(user, other) || own.stays_with(other) || their.stays_with(user) {
             Overlap::None
         } else if self.rivals.between(user, other) {
             Overlap::Rivals

@@ -65,6 +65,12 @@ impl Placement {
         if self.remote_clusters.is_empty() { &self.clusters } else { &self.remote_clusters }
     }
 
+    /// See [`Outline::stays_with`].
+    pub(super) fn stays_with(&self, entry: RootId) -> bool {
+        self.entries.contains(&entry)
+            && self.clusters.iter().all(|it| *it.destination() == Destination::Local)
+    }
+
     pub(super) fn is_applied(&self) -> bool {
         self.role == Role::Applied && !self.is_chart
     }

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::deployers::{application, application_set, local};
+use super::deployers::{application, application_set, local, named};
 use super::estate::{kustomized, manifest, workload};
 use super::{READY, UNKNOWN, deploy, whole, without_token};
 use crate::repository::Repository;
@@ -91,4 +91,18 @@ fn a_loose_folder_gets_the_secret_of_its_own_subtree_in_both_commands() {
         let run = repository.run(&[command, "."]);
         run.assert_code(1).assert_prints("prod/web");
     }
+}
+
+#[test]
+fn a_bootstrap_that_repeats_an_object_of_a_root_that_it_deploys_is_in_its_cluster() {
+    let repeated = manifest("v1", "Service", "argocd", "shop", json!({}));
+    let [deployment, _] = workload("shop", "shop").try_into().unwrap();
+    let mut files = kustomized("web", &[deployment, repeated.clone()], json!({}));
+    files.extend(kustomized("bootstrap", &[deploy("web", local()), repeated.clone(), whole()], json!({})));
+    let repository = Repository::with_layout("bootstrap", &files);
+    assert_eq!(repository.scanned(&[]), "Ok");
+    repository.run(&["scan", ".", "--contracts"]).assert_code(0).assert_prints("kind: SecretContract");
+
+    repository.files(&kustomized("bootstrap", &[deploy("web", named("live")), repeated], json!({})));
+    repository.run(&["scan", ".", "--contracts"]).assert_code(2);
 }
