@@ -12,7 +12,10 @@ pub(super) fn check(&Scope { root, change, .. }: &Scope<'_>, row: &Row<'_>) -> V
     let secret = root.unhashed(row.secret);
     let before = change.and_then(|change| change.base_of(root).references_of(&user.object));
     let is_older = before.unwrap_or_default().iter().any(|it| it.secret == secret && !it.is_evaluated);
-    if is_older || row.evaluation() != Evaluation::MakerPresumed {
+    let is_new = |key| change.is_some_and(|change| change.spellings.is_new_key(&secret, key));
+    if is_older && !row.required_keys().into_iter().any(is_new)
+        || row.evaluation() != Evaluation::MakerPresumed
+    {
         return Vec::new();
     }
 

@@ -2,9 +2,9 @@
 
 use serde_json::json;
 
-use super::deployers::{application, application_set, local, named};
+use super::deployers::{application, application_set, at_revision, local, named};
 use super::estate::{kustomized, manifest, workload};
-use super::{READY, UNKNOWN, deploy, whole, without_token};
+use super::{NOT_EVALUATED, READY, UNKNOWN, deploy, whole, without_token};
 use crate::repository::Repository;
 
 #[test]
@@ -105,4 +105,19 @@ fn a_bootstrap_that_repeats_an_object_of_a_root_that_it_deploys_is_in_its_cluste
 
     repository.files(&kustomized("bootstrap", &[deploy("web", named("live")), repeated], json!({})));
     repository.run(&["scan", ".", "--contracts"]).assert_code(2);
+}
+
+#[test]
+fn a_new_key_of_a_secret_that_is_pinned_to_a_tag_is_not_evaluated() {
+    let [mut deployment, _] = workload("shop", "shop").try_into().unwrap();
+    let with_token = deployment.clone();
+    deployment["spec"]["template"]["spec"]["containers"][0]["env"].as_array_mut().unwrap().pop();
+    let deployers = [deploy("web", local()), at_revision(deploy("keys", local()), "v1.0.0")];
+    let folders = [("web", &[deployment][..]), ("keys", &[without_token()]), ("argocd", &deployers)];
+    let repository = Repository::with_folders("pinned", &folders);
+    repository.commit();
+    assert!(!repository.scanned(&["--base", "HEAD"]).contains("ClusterUncertain"));
+
+    repository.folder("web", &[with_token]).folder("keys", &[whole()]);
+    assert_eq!(repository.scanned(&["--base", "HEAD"]), NOT_EVALUATED);
 }
