@@ -9,6 +9,7 @@ use crate::rules::finding::Severity;
 use crate::rules::suggestion::nearest;
 use crate::rules::text::first_of;
 use crate::scan::collect::Facts;
+use crate::scan::collect::row::Guess;
 use crate::scan::sops::USE_SOPS_EDIT;
 use crate::scan::{Finding, Presence, Row, ScanReason, Use, User, Way, redact};
 
@@ -23,9 +24,7 @@ pub(super) fn check(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
 }
 
 fn missing_keys(facts: &Facts, row: &Row<'_>, user: &User, references: &[&Use]) -> Option<Finding> {
-    // All ClusterIssuers read one namespace, and many installations choose another than the usual one.
-    let keys =
-        row.keys.as_ref().filter(|_| !row.is_guess_for(user) || user.object.kind == "ClusterIssuer")?;
+    let keys = row.keys.as_ref().filter(|_| row.guess_for(user) < Guess::Secret)?;
     // Istio also accepts a certificate under `cert` and `key`, so such a Secret does not need `tls.crt` and `tls.key`.
     let has_certificate = keys.contains("cert") && keys.contains("key");
     let needed = references.iter().filter(|it| !(it.optional || it.way == Way::Tls && has_certificate));

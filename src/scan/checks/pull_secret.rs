@@ -6,6 +6,7 @@ use crate::go::quote::quote_bounded;
 use crate::rules::facts::SecretFacts;
 use crate::scan::collect::cluster::FailedPull;
 use crate::scan::collect::registry::Registry;
+use crate::scan::collect::row::Guess;
 use crate::scan::{Finding, Row, ScanReason, SecretName, Use, User, Way};
 
 /// Reports a pull Secret of the wrong type, or without the key that its type requires.
@@ -20,7 +21,7 @@ pub(super) fn ignored(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
 fn ignored_pull_secret(row: &Row<'_>, user: &User, references: &[&Use], is_cluster: bool) -> Option<Finding> {
     let pulls = references.iter().filter(|used| used.way == Way::ImagePull);
     let severity = pulls.map(|used| used.severity()).min()?;
-    let type_ = row.type_().filter(|_| !row.is_guess_for(user))?;
+    let type_ = row.type_().filter(|_| row.guess_for(user) < Guess::Secret)?;
 
     let flaw = if SecretFacts::PULL_TYPES.contains(&type_) {
         let key = format!(".{}", type_.rsplit('/').next()?);

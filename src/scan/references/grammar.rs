@@ -147,13 +147,12 @@ const ANY_NAMESPACE: &[(&str, &str)] = &[
     (DATABASE_GROUP, "PostgreSQLInstance"),
 ];
 
-/// For some groups in `ANY_NAMESPACE`, the pattern of the namespaces from which their operator reads by default.
-const USUAL_NAMESPACE: &[(&str, &str)] = &[
-    ("cert-manager.io", "cert-manager"),
-    ("config.openshift.io", "openshift-config"),
-    ("networking.istio.io", "istio-*"),
-    (DATABASE_GROUP, NAMESPACE),
-];
+/// Where an operator reads Secrets by default.
+pub(in crate::scan) struct UsualNamespace {
+    pub(in crate::scan) pattern: &'static str,
+    /// Whether it reads one namespace for all objects, and many installations choose another.
+    pub(in crate::scan) is_often_changed: bool,
+}
 
 /// API groups whose objects read Secrets from their own namespace. The kinds in `ANY_NAMESPACE` are exceptions.
 ///
@@ -278,9 +277,16 @@ pub(super) fn reads_any_namespace(group: &str, kind: &str) -> bool {
     kind != "Cluster" && is_listed(ANY_NAMESPACE, group, kind)
 }
 
-/// The pattern of the namespaces in which the operator of this API group usually looks for a Secret, if that is known.
-pub(in crate::scan) fn usual_namespace(group: &str) -> Option<&'static str> {
-    USUAL_NAMESPACE.iter().find(|(listed, _)| *listed == group).map(|(_, namespace)| *namespace)
+/// The usual namespace for some of the API groups in `ANY_NAMESPACE`.
+pub(in crate::scan) fn usual_namespace(group: &str) -> Option<UsualNamespace> {
+    let (pattern, is_often_changed) = match group {
+        "cert-manager.io" => ("cert-manager", true),
+        "config.openshift.io" => ("openshift-config", false),
+        "networking.istio.io" => ("istio-*", false),
+        DATABASE_GROUP => (NAMESPACE, false),
+        _ => return None,
+    };
+    Some(UsualNamespace { pattern, is_often_changed })
 }
 
 /// Whether objects in this API group are known to look for a Secret in their own namespace by default.

@@ -48,6 +48,14 @@ impl Destination {
         }
     }
 
+    /// Reads `spec.kubeConfig` of an object of Flux in `namespace`.
+    pub(crate) fn of_flux(config: Option<&Value>, namespace: &str) -> Self {
+        config.map_or(Self::Local, |it| Self::KubeConfig {
+            config: it.to_string(),
+            namespace: namespace.to_owned(),
+        })
+    }
+
     /// Argo CD's name or server of the cluster.
     pub(crate) fn name(&self) -> Option<&str> {
         match self {

@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 
-use super::deployers::{application, kubeconfig, local, local_flux, named};
+use super::deployers::{application, flux, kubeconfig, local, local_flux, named};
 use super::estate::{kustomized, manifest, with, workload};
-use super::{UNKNOWN, deploy, secret, whole, without_token};
+use super::{NOT_EVALUATED, UNKNOWN, deploy, secret, whole, without_token};
 use crate::repository::Repository;
 
 const PRESUMED: &str = "MakerPresumed";
@@ -54,7 +54,17 @@ fn neither_does_that_of_another_root_of_the_hub() {
     let repository = Repository::with_folders("hub-roots", &[("keys", &[whole()]), ("hub", &deployers)]);
 
     assert_eq!(repository.folder("web", &[release(json!({}))]).scanned(&[]), "Ok");
-    assert_eq!(repository.folder("web", &[release(kubeconfig("spoke"))]).scanned(&[]), PRESUMED);
+    assert_eq!(repository.folder("web", &[release(kubeconfig("spoke"))]).scanned(&[]), NOT_EVALUATED);
+}
+
+#[test]
+fn a_secret_with_the_same_kubeconfig_is_that_of_the_chart() {
+    let deployers = [local_flux("web", "web"), flux("keys", "keys", "shop", kubeconfig("spoke"))];
+    let folders = [("web", &[release(kubeconfig("spoke"))][..]), ("hub", &deployers)];
+    let repository = Repository::with_folders("same-kubeconfig", &folders);
+
+    assert_eq!(repository.folder("keys", &[whole()]).scanned(&[]), "Ok");
+    assert_eq!(repository.folder("keys", &[without_token()]).scanned(&[]), "Warning; warning KeyNotMade");
 }
 
 #[test]
