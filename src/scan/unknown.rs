@@ -160,7 +160,7 @@ impl Unknowns {
     }
 
     /// Whether any entry is of one of these kinds.
-    pub(super) fn has(&self, kinds: &[Unknown]) -> bool {
+    pub(crate) fn has(&self, kinds: &[Unknown]) -> bool {
         kinds.iter().any(|kind| self.0.range((*kind, 0)..=(*kind, u64::MAX)).next().is_some())
     }
 
