@@ -108,3 +108,15 @@ fn a_failure_in_a_folder_names_exclude_and_the_scan() {
     repository.run(&["check", ".", "--exclude", "other"]).assert_code(0);
     repository.run(&["check", "nowhere.yaml"]).assert_code(2).assert_stdout_lacks("--exclude");
 }
+
+#[test]
+fn a_broken_kustomization_beside_remote_charts_is_a_note_for_the_scan() {
+    let release = "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: web}\n\
+        spec: {chart: {spec: {chart: web}}, values: {auth: {existingSecret: web}}}\n";
+    let repository = Repository::new("remote-charts");
+    repository.file("tools/kustomization.yaml", INVALID).file("tools/all.yaml", SERVICE);
+    repository.run(&["scan", "."]).assert_code(2).assert_prints("nothing is checked");
+
+    repository.kustomization("web", "", &[("release.yaml", release)]);
+    repository.run(&["scan", "."]).assert_code(0).assert_prints("RootBroken");
+}
