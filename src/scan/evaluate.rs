@@ -55,10 +55,10 @@ impl Roots {
         })
     }
 
-    /// Evaluates the roots of the base revision, and records what a comparison needs.
-    pub(crate) fn to_baseline(&self) -> Baseline {
+    /// Evaluates the roots of the base revision, and records what a comparison needs. Stops without `has_room`.
+    pub(crate) fn to_baseline(&self, has_room: fn() -> bool) -> Baseline {
         let mut baseline = Baseline::new(self);
-        for root in self.iter() {
+        for root in self.iter().take_while(|_| has_room()) {
             let rows = root.facts().rows();
             let scope = Scope { facts: root.facts(), rows: &rows, root, roots: self, change: None };
             baseline.add(self, root, &rows, &grade::select(&scope, check(&root.estate, &scope)));

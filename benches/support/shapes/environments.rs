@@ -124,6 +124,7 @@ fn colliding_tenants(top: &Path, count: usize) {
             &format!("{name}/kustomization.yaml"),
             &format!("namespace: {name}\nresources: [../base]\n"),
         );
+        write(top, &format!("cluster/{name}.yaml"), &flux(&name, &name, ""));
     }
 }
 

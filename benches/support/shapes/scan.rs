@@ -100,6 +100,14 @@ pub const SHAPES: &[Shape] = &[
         code: 0,
         prints: |count| format!("{count} findings ignored"),
     },
+    Shape {
+        name: "ClusterExternalSecrets that list each namespace",
+        command: SCAN,
+        count: 200,
+        generate: secrets_for_each_namespace,
+        code: 0,
+        prints: |count| evaluated(APPLICATIONS * count),
+    },
 ];
 
 /// The number of applications in the shapes that grow by clusters.
@@ -238,5 +246,22 @@ fn roots_that_lack_a_secret(top: &Path, roots: usize) {
         let objects = user(&format!("web-{number}"), &format!("outside-{number}"))
             + &secret(&format!("unused-login-{number}"));
         kustomization(top, &format!("app-{number}"), "shop", &objects);
+    }
+}
+
+/// Each root has its own namespace, and uses all of a few Secrets whose makers list every namespace.
+fn secrets_for_each_namespace(top: &Path, roots: usize) {
+    let namespaces = each(roots, |number| format!("team-{number}, "));
+    let makers = each(APPLICATIONS, |number| {
+        let spec = format!(
+            "spec: {{namespaces: [{namespaces}], externalSecretSpec: {{data: [{{secretKey: password}}]}}}}"
+        );
+        object("external-secrets.io/v1", "ClusterExternalSecret", &format!("login-{number}"), &spec)
+    });
+    kustomization(top, "platform", "platform", &makers);
+
+    let users = each(APPLICATIONS, |number| user(&format!("web-{number}"), &format!("login-{number}")));
+    for name in (0..roots).map(|number| format!("team-{number}")) {
+        kustomization(top, &name, &name, &users);
     }
 }
