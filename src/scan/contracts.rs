@@ -70,7 +70,7 @@ type Keys<'a> = BTreeMap<&'a str, bool>;
 type Consumer<'a> = (&'a User, Vec<&'a str>);
 
 /// Generates contracts for the Secrets in `rows`, with names that differ from those of the existing contracts.
-pub(super) fn generate(facts: &Facts, rows: &[Row<'_>]) -> Generated {
+pub(crate) fn generate(facts: &Facts, rows: &[Row<'_>]) -> Generated {
     let mut taken = facts.injection.defined.clone();
     let workloads = Workloads::new(facts);
     let mut contracts = Vec::new();

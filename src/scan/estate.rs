@@ -1,6 +1,6 @@
-//! The public interface of a scan: objects go in, and rows, findings and contracts come out.
+//! Takes in the objects of one root: collects their facts, and runs the checks that need a whole object.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use serde_json::Value;
 
@@ -8,9 +8,7 @@ use super::checks::{self, Manifest};
 use super::collect::Facts;
 use super::collect::users::{Collected, user_identity};
 use super::handling::Deployment;
-use super::{Finding, Generated, Identity, ObjectRef, Row, SecretName, Settings, contracts};
-use crate::rules::facts::{Lookup, SecretFacts};
-use crate::rules::injection::Coverage;
+use super::{Finding, Identity, ObjectRef, Settings};
 
 /// Everything that a scan knows: which objects use Secrets, which objects create them, and which Secrets exist.
 #[derive(Debug, Default)]
@@ -56,38 +54,6 @@ impl Estate {
         collected.is_relevant
     }
 
-    /// Adds a cluster object that applying the scanned manifests could affect. Only its references to Secrets from those
-    /// manifests are kept. If the manifests also define this object, the cluster's version is ignored.
-    pub(crate) fn add_affected(&mut self, object: &Value, reference: &ObjectRef) {
-        self.facts.add_affected(object, reference);
-    }
-
-    /// Inspects the values of a Secret from the scanned manifests, and records the result.
-    pub(crate) fn add_values(&mut self, name: SecretName, secret: SecretFacts) {
-        self.facts.add_values(name, secret);
-    }
-
-    /// Records the result of reading a Secret from the cluster.
-    pub(crate) fn add_stored(&mut self, name: SecretName, secret: Lookup<SecretFacts>) {
-        self.facts.add_stored(name, secret);
-    }
-
-    /// Records that the cluster has a Secret.
-    pub(crate) fn add_listed(&mut self, name: SecretName) {
-        self.facts.cluster.listed.insert(name);
-    }
-
-    /// Marks the containers that started before `secret` was last written. The time of that write comes from the Secret's
-    /// `metadata.managedFields`. Call this only after all Pods have been added.
-    pub(crate) fn add_managed_fields(&mut self, secret: &SecretName, managed_fields: &[Value]) {
-        self.facts.cluster.running.add_managed_fields(secret, managed_fields);
-    }
-
-    /// Adds a contract from the cluster, unless the scanned manifests define one with the same name.
-    pub(crate) fn add_stored_contract(&mut self, object: &Value, reference: &ObjectRef) {
-        self.facts.injection.add_stored_contract(object, reference);
-    }
-
     /// Injects variables into the workloads that have the `inject` label. Call this after adding the last contract. If
     /// `knows_absence` is true, a contract that was not added is treated as missing.
     pub(crate) fn finish_contracts(&mut self, knows_absence: bool) {
@@ -95,55 +61,6 @@ impl Estate {
             let collected = self.facts.add_injected(&object, &reference);
             self.check_object(&object, &reference, &collected, None);
         }
-    }
-
-    /// Records whether the cluster's injection webhook covers a namespace. For namespaces that are not recorded, the default
-    /// webhook configuration is assumed.
-    pub(crate) fn set_coverage(&mut self, namespace: String, coverage: Coverage) {
-        self.facts.injection.coverage.insert(namespace, coverage);
-    }
-
-    /// Whether the Secret was seen when listing the cluster's Secrets.
-    pub(crate) fn is_listed(&self, name: &SecretName) -> bool {
-        self.facts.cluster.listed.contains(name)
-    }
-
-    /// Whether the scanned objects were declared to be the only source of Secrets (`--complete`).
-    pub(crate) const fn is_complete(&self) -> bool {
-        self.facts.settings.is_complete
-    }
-
-    /// How many objects with a pod template were added.
-    pub(crate) const fn pod_templates(&self) -> usize {
-        self.facts.users.pod_templates
-    }
-
-    /// The namespaces in which the scanned objects create Secrets.
-    pub(crate) fn namespaces_of_makers(&self) -> BTreeSet<String> {
-        self.facts.makers.iter().map(|maker| maker.target().namespace).collect()
-    }
-
-    /// The namespaces in which a pod template has the `inject` label.
-    pub(crate) fn namespaces_with_injection(&self) -> BTreeSet<String> {
-        let labelled = self.facts.users.iter().filter(|user| user.injection.is_labelled());
-        labelled.map(|user| user.object.namespace.clone()).collect()
-    }
-
-    /// The referenced Secrets that must be read from the cluster to learn their keys. If a reference's namespace is unknown,
-    /// Secrets with that name in any namespace are considered.
-    pub(crate) fn secrets_to_read(&self) -> BTreeSet<SecretName> {
-        self.facts.secrets_to_read()
-    }
-
-    /// Returns one row for each referenced Secret, sorted by namespace and name.
-    pub(crate) fn rows(&self) -> Vec<Row<'_>> {
-        self.facts.rows()
-    }
-
-    /// Generates contracts for the Secrets in `rows`. Names of existing contracts are avoided, so applying the result
-    /// overwrites nothing.
-    pub(crate) fn contracts(&self, rows: &[Row<'_>]) -> Generated {
-        contracts::generate(&self.facts, rows)
     }
 
     /// The fields of an object that a finding may point to. The caller looks up their lines while it still has the object.

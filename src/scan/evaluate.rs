@@ -1,13 +1,10 @@
 //! Passes the collected facts of each root through the checks, and then through grading.
 
-use std::collections::HashSet;
-
 use super::base::{Baseline, Change};
 use super::checks::{self, Draft, Scope};
 use super::collect::row::row_of;
 use super::grade::{self, Graded, Ignores};
-use super::roots::{Root, Roots};
-use super::unknown::Unknown;
+use super::roots::Roots;
 use super::{Estate, Finding, Row, ScanReason};
 
 /// The scan result for one root.
@@ -35,17 +32,14 @@ impl Roots {
         ignore: &'a Ignores,
     ) -> impl Iterator<Item = Evaluated<'a>> {
         let change = baseline.map(|baseline| Change::new(baseline, self));
-        let changeable = self.iter().filter(|root| root.unknowns.may_change_objects());
-        let changeable: HashSet<_> =
-            changeable.flat_map(|root| root.facts().makers.iter()).map(|maker| maker.object.id).collect();
-
         self.iter().map(move |root| {
             let mut rows = match &change {
                 Some(change) => root.facts().rows_with(&change.base_of(root).weakly_used),
                 None => root.facts().rows(),
             };
             for row in &mut rows {
-                row.may_be_changed = may_be_changed(root, row, &changeable);
+                row.may_be_changed =
+                    root.unknowns.may_change_fields() || row.borrowed.is_some_and(|it| it.may_be_changed);
             }
 
             let scope =
@@ -65,15 +59,6 @@ impl Roots {
         }
         baseline
     }
-}
-
-/// Whether a skipped step may change the Secret or a reference to it. `changeable` has the ids of the makers that one may
-/// change. A step that sets only the namespace of a whole root keeps its own Secrets and their users together.
-fn may_be_changed(root: &Root, row: &Row<'_>, changeable: &HashSet<usize>) -> bool {
-    let mut borrowed = row.borrowed.iter().flat_map(|borrowed| borrowed.makers.iter());
-    root.unknowns.may_change_fields()
-        || borrowed
-            .any(|maker| root.unknowns.has(&[Unknown::Namespaces]) || changeable.contains(&maker.object.id))
 }
 
 fn check<'a>(estate: &Estate, scope: &Scope<'a>) -> Vec<Draft<'a>> {

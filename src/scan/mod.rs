@@ -45,7 +45,7 @@ pub(crate) use self::collect::Settings;
 pub(crate) use self::collect::row::{Evaluation, Presence, Row};
 pub(crate) use self::collect::tally::Tally;
 pub(crate) use self::collect::user::{Use, User, Way};
-pub(crate) use self::contracts::{Contract, Generated, Omission};
+pub(crate) use self::contracts::{Contract, Generated, Omission, generate};
 pub(crate) use self::declaration::{Declaration, Declarations};
 pub(crate) use self::estate::Estate;
 pub(crate) use self::evaluate::Evaluated;

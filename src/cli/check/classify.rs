@@ -58,11 +58,6 @@ pub(crate) fn classify(object: &Object) -> Class {
     }
 }
 
-/// The object's kind, if it is one of Covenant's.
-pub(super) fn kind_of(object: &Object) -> Option<Kind> {
-    Kind::of(object.api_version(), object.kind())
-}
-
 fn misspelled(object: &Object) -> Option<Finding> {
     let api_version = object.api_version();
     let kind = object.kind();

@@ -9,7 +9,7 @@ use crate::cli::input::object::Place;
 use crate::go::quote::quote_bounded;
 use crate::rules::finding::Severity;
 use crate::rules::world;
-use crate::scan::topology::{Arrival, InRoot as _, Inventory, Presence, RootId};
+use crate::scan::topology::{Arrival, Cluster, InRoot as _, Overlap, Presence};
 
 /// The warning for an object that replaces an earlier definition in its own root, or in a file outside the roots.
 pub(super) fn given_twice(index: &Index, id: ObjectId) -> Option<Finding> {
@@ -58,7 +58,6 @@ pub(super) fn warn_of_conflicts(index: &Index, results: &mut [Entry]) {
     };
 
     let mut warnings = HashMap::new();
-    let mut pairs = Pairs { index, inventories: HashMap::new() };
     for (key, holders) in index.keys() {
         let Key::Claim(Kind::PostgreSQLTenant, world::Key::Database(_, database)) = key else { continue };
         let mut tenants: Vec<_> = holders.iter().copied().filter(is_admitted).collect();
@@ -67,7 +66,7 @@ pub(super) fn warn_of_conflicts(index: &Index, results: &mut [Entry]) {
         let groups: Vec<_> = tenants.chunk_by(|id, next| title(index, *id) == title(index, *next)).collect();
         for (group, &tenant) in groups.iter().flat_map(|group| group.iter().map(move |id| (group, id))) {
             let mut others = groups.iter().filter(|it| it.first() != group.first()).flat_map(|it| it.iter());
-            if let Some(other) = others.find(|other| pairs.may_meet(tenant, **other)) {
+            if let Some(other) = others.find(|other| may_meet(index, tenant, **other)) {
                 let entry =
                     Entry::of_object(&index.manifest(tenant).copy(), &index.settings.namespace, Vec::new());
                 let place = index.manifest(*other).place().relative_to(&entry.file);
@@ -86,46 +85,24 @@ fn title(index: &Index, tenant: ObjectId) -> String {
     format!("{}/{}", identity.namespace, identity.name)
 }
 
-/// Compares the places of two Tenants.
-struct Pairs<'a> {
-    index: &'a Index,
-    /// The objects that each root defines, without the marks of `stages`.
-    inventories: HashMap<RootId, Inventory>,
-}
-
-impl Pairs<'_> {
-    fn may_meet(&mut self, tenant: ObjectId, other: ObjectId) -> bool {
-        let index = self.index;
-        let roots = [tenant.root, other.root];
-        let [own, their] = roots.map(|root| &index.sources[root]);
-        // Overlays without a common object, as for two namespaces, fit into one cluster.
-        if [own, their].iter().all(|it| it.root.is_kustomized && it.root.routes.is_empty())
-            && self.are_disjoint(roots)
-        {
-            return true;
-        }
-
-        let [clusters, others] = roots.map(|root| index.topology.placement(root));
-        if !clusters.is_placed() || !others.is_placed() {
-            // Without deployers, two versions of one Tenant are taken for two environments.
-            let [tenant, other] = [tenant, other].map(|id| index.manifest(id));
-            return tenant.identity.name != other.identity.name && tenant.place() != other.place();
-        }
-        own.shares_branch_with(their)
-            && clusters
-                .clusters
-                .iter()
-                .any(|cluster| others.clusters.iter().any(|it| cluster.is_indistinct_from(it)))
+/// Whether the files leave it open that two Tenants go to one cluster.
+fn may_meet(index: &Index, tenant: ObjectId, other: ObjectId) -> bool {
+    let [own, their] = [tenant, other].map(|id| &index.sources[id.root]);
+    // Overlays that are no rivals, as for two namespaces, fit into one cluster.
+    if [own, their].iter().all(|it| it.root.is_kustomized && it.root.routes.is_empty())
+        && matches!(index.topology.relation(tenant.root, other.root).overlap, Overlap::None | Overlap::Slight)
+    {
+        return true;
     }
 
-    fn are_disjoint(&mut self, roots: [RootId; 2]) -> bool {
-        let Index { sources, settings, .. } = self.index;
-        for root in roots {
-            self.inventories.entry(root).or_insert_with(|| sources[root].root.inventory(&settings.namespace));
-        }
-        let [own, their] = roots.map(|root| self.inventories.get(&root));
-        own.zip(their).is_some_and(|(own, their)| own.shared_with(their) == 0)
+    let [places, others] = [tenant, other].map(|id| index.topology.placement(id.root));
+    if !places.is_placed() || !others.is_placed() {
+        // Without deployers, two versions of one Tenant are taken for two environments.
+        let [tenant, other] = [tenant, other].map(|id| index.manifest(id));
+        return tenant.identity.name != other.identity.name && tenant.place() != other.place();
     }
+    let is_indistinct = |cluster: &Cluster| others.clusters.iter().any(|it| cluster.is_indistinct_from(it));
+    own.shares_branch_with(their) && places.clusters.iter().any(is_indistinct)
 }
 
 fn may_conflict(database: &str, other: &str, place: &str) -> Finding {

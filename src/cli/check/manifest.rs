@@ -106,7 +106,7 @@ impl Manifest {
         let class = classify(&object);
         let mut manifest = Self { is_sample, flux, ..Self::of_object(&object, namespace) };
         match repetition(&object, &class, namespace) {
-            Some(entry) if entry.is_unreadable() => return Self::of_entry(entry),
+            Some(entry) if entry.is_unreadable() => return Self { entries: vec![entry], ..manifest },
             warning => manifest.entries.extend(warning),
         }
 

@@ -6,9 +6,7 @@ use std::rc::Rc;
 
 use serde_json::Value;
 
-use super::classify::kind_of;
-use super::manifest::Identity;
-use crate::cli::input::object::Object;
+use super::manifest::{Identity, Manifest};
 use crate::cli::input::yaml::Node;
 
 /// Identifies a root both in the input and in `--old`. Paths are relative to the one on the command line. Objects outside any
@@ -27,13 +25,13 @@ pub(crate) struct Previous {
 }
 
 impl Previous {
-    /// Adds those of the `objects` of `root` that are Covenant's. `namespace` is the default namespace.
-    pub(crate) fn insert(&mut self, root: RootKey, objects: impl Iterator<Item = Object>, namespace: &str) {
+    /// Adds those of the `manifests` of `root` that are Covenant's.
+    pub(crate) fn insert(&mut self, root: RootKey, manifests: &[Rc<Manifest>]) {
         let root = Rc::new(root);
-        for object in objects.filter(|object| kind_of(object).is_some()) {
-            let versions = self.versions.entry(Identity::of(&object, namespace)).or_default();
+        for manifest in manifests.iter().filter(|it| it.kind().is_some()) {
+            let versions = self.versions.entry(manifest.identity.clone()).or_default();
             let position = versions.partition_point(|(other, _)| *other <= root);
-            versions.insert(position, (Rc::clone(&root), object.lines));
+            versions.insert(position, (Rc::clone(&root), manifest.node.clone()));
         }
     }
 

@@ -6,9 +6,7 @@ use std::rc::Rc;
 use super::manifest::{Identity, Manifest, Settings};
 use super::previous::RootKey;
 use super::report::{Entry, Finding};
-use crate::api::Kind;
-use crate::cli::input::object::{Item, Object, Place};
-use crate::cli::input::yaml::Node;
+use crate::cli::input::object::{Item, Object};
 use crate::cli::repository::Root;
 
 #[derive(Default)]
@@ -24,6 +22,14 @@ pub(crate) struct Source {
 }
 
 impl Source {
+    pub(crate) fn of_root(root: Root, key: RootKey, settings: &Settings) -> Self {
+        let mut source = Self { key, ..Self::default() };
+        for (tree, flux) in root.applied_objects() {
+            source.add(Manifest::new(Object::new(tree), root.variant_of.is_some(), flux, settings));
+        }
+        Self { root, ..source }
+    }
+
     /// Adds one YAML document of a file, or one item of a `List`.
     pub(crate) fn add_item(&mut self, item: Item, settings: &Settings) {
         let manifest = match item {
@@ -42,13 +48,13 @@ impl Source {
             }
             Item::Other => return self.skipped += 1,
         };
-        self.add(Rc::new(manifest));
+        self.add(manifest);
     }
 
-    fn add(&mut self, manifest: Rc<Manifest>) {
+    fn add(&mut self, manifest: Manifest) {
         self.skipped += usize::from(manifest.is_skipped);
         if manifest.is_indexed() || !manifest.entries.is_empty() {
-            self.manifests.push(manifest);
+            self.manifests.push(Rc::new(manifest));
         }
     }
 
@@ -63,41 +69,4 @@ impl Source {
         let mut compared = other.manifests.iter().filter(|it| it.is_indexed() && !it.is_skipped);
         compared.any(|it| own.get(&it.identity).is_some_and(|node| **node != it.node))
     }
-}
-
-/// Lets the overlays of a base share the manifests that they leave as they are.
-#[derive(Default)]
-pub(crate) struct Catalog(HashMap<Place, Rc<Manifest>>);
-
-impl Catalog {
-    pub(crate) fn read(&mut self, root: Root, key: RootKey, settings: &Settings) -> Source {
-        let mut source = Source { key, ..Source::default() };
-        let is_sample = root.variant_of.is_some();
-        for (tree, flux) in root.applied_objects() {
-            let node = &tree.node;
-            let place = Place::of(node);
-            // What a cluster stores of the PostgreSQL kinds depends on the root's previous version.
-            let is_same = |last: &&Rc<Manifest>| {
-                last.kind().is_none_or(|kind| kind == Kind::SecretContract)
-                    && last.is_sample == is_sample
-                    && last.flux == flux
-                    && last.node == *node
-                    && has_same_places(&last.node, node)
-            };
-            let shared = self.0.get(&place).filter(is_same).cloned();
-            let manifest = shared
-                .unwrap_or_else(|| Rc::new(Manifest::new(Object::new(tree), is_sample, flux, settings)));
-
-            self.0.insert(place, Rc::clone(&manifest));
-            source.add(manifest);
-        }
-        Source { root, ..source }
-    }
-}
-
-/// Whether each field of two equal nodes comes from the same line. A patch may set the value that a field already has.
-fn has_same_places(node: &Node, other: &Node) -> bool {
-    node.line == other.line
-        && node.origin().map(|it| &it.file) == other.origin().map(|it| &it.file)
-        && node.children().zip(other.children()).all(|(child, other)| has_same_places(child, other))
 }

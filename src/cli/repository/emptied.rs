@@ -8,7 +8,7 @@ use crate::go::quote::visible;
 use crate::scan::{ObjectRef, steps};
 
 /// What Flux's `postBuild` does to the values of a Secret.
-#[derive(Default, PartialEq, Eq)]
+#[derive(Default)]
 pub(crate) struct FluxValues {
     /// Whether it fills a value in from a source that was not read.
     pub(crate) is_filled: bool,

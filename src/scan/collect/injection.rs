@@ -45,11 +45,6 @@ impl Injection {
         }
     }
 
-    /// Adds a contract from another part of the repository.
-    pub(crate) fn borrow_contract(&mut self, name: SecretName, contract: Contract) {
-        self.contracts.entry(name.namespace).or_default().insert(name.name, contract);
-    }
-
     /// Declares that all contracts are added, and returns the workloads that have waited for them.
     pub(crate) fn finish(&mut self, knows_absence: bool) -> Vec<(Value, ObjectRef)> {
         self.knows_absence = Some(knows_absence);

@@ -1,7 +1,5 @@
 //! Counts the references of a scan, for its summary.
 
-use std::ops::AddAssign;
-
 use super::row::{Evaluation, Row};
 
 /// Counts the references that were checked and, by reason, those that were not. All uses of one Secret by one object count
@@ -28,33 +26,19 @@ pub(crate) struct Tally {
 
 impl Tally {
     /// Counts the references in `rows` by whether they could be checked.
-    pub(crate) fn of(rows: &[Row<'_>]) -> Self {
-        let mut tally = Self::default();
+    pub(crate) fn add(&mut self, rows: &[Row<'_>]) {
         for row in rows {
             for user in &row.users {
                 *match row.evaluation_of(std::slice::from_ref(user)) {
-                    Evaluation::Compared => &mut tally.evaluated,
-                    Evaluation::KeysUnknown => &mut tally.keys_unknown,
-                    Evaluation::MakerPresumed => &mut tally.maker_presumed,
-                    Evaluation::StepSkipped => &mut tally.step_skipped,
-                    Evaluation::NoMaker => &mut tally.no_maker,
-                    Evaluation::Optional => &mut tally.optional,
-                    Evaluation::NotReadable => &mut tally.not_readable,
+                    Evaluation::Compared => &mut self.evaluated,
+                    Evaluation::KeysUnknown => &mut self.keys_unknown,
+                    Evaluation::MakerPresumed => &mut self.maker_presumed,
+                    Evaluation::StepSkipped => &mut self.step_skipped,
+                    Evaluation::NoMaker => &mut self.no_maker,
+                    Evaluation::Optional => &mut self.optional,
+                    Evaluation::NotReadable => &mut self.not_readable,
                 } += 1;
             }
         }
-        tally
-    }
-}
-
-impl AddAssign for Tally {
-    fn add_assign(&mut self, other: Self) {
-        self.evaluated += other.evaluated;
-        self.keys_unknown += other.keys_unknown;
-        self.maker_presumed += other.maker_presumed;
-        self.no_maker += other.no_maker;
-        self.optional += other.optional;
-        self.not_readable += other.not_readable;
-        self.step_skipped += other.step_skipped;
     }
 }

@@ -123,6 +123,12 @@ impl Users {
         self.by_identity.get(&user_identity(object, reference)).map_or(&[], |user| &user.uses)
     }
 
+    /// The namespaces in which a pod template has the `inject` label.
+    pub(crate) fn namespaces_with_injection(&self) -> BTreeSet<String> {
+        let labelled = self.iter().filter(|user| user.injection.is_labelled());
+        labelled.map(|user| user.object.namespace.clone()).collect()
+    }
+
     /// The namespaces of all referenced Secrets, including those of uncertain references.
     pub(crate) fn namespaces_in_use(&self) -> BTreeSet<String> {
         let secrets = self.referenced().into_iter().filter(|secret| !secret.is_anywhere());

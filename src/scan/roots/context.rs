@@ -1,20 +1,18 @@
-//! Finds the objects in other roots that decide what a maker writes: its issuer, its Gateway or its Database.
+//! Finds the objects in other roots that affect a maker or a workload: an issuer, a Gateway, a Database or a contract.
 
 use std::collections::{BTreeSet, HashMap};
 use std::hash::Hash;
 
 use super::Root;
+use crate::rules::injection::{Contract, Owner};
 use crate::scan::SecretName;
 use crate::scan::topology::{Arrival, ByRoot};
 
 /// What each root says about some objects, by their names.
-struct Definitions<'a, K, V>(HashMap<&'a K, Vec<(&'a Root, &'a V)>>);
+struct Definitions<'a, K, V>(HashMap<K, Vec<(&'a Root, V)>>);
 
-impl<'a, K: Eq + Hash, V: PartialEq> Definitions<'a, K, V> {
-    fn new<I: IntoIterator<Item = (&'a K, &'a V)>>(
-        roots: &'a ByRoot<Root>,
-        of_root: fn(&'a Root) -> I,
-    ) -> Self {
+impl<'a, K: Eq + Hash, V: Copy> Definitions<'a, K, V> {
+    fn new<I: IntoIterator<Item = (K, V)>>(roots: &'a ByRoot<Root>, of_root: impl Fn(&'a Root) -> I) -> Self {
         let mut all = HashMap::<_, Vec<_>>::new();
         for root in roots.values() {
             for (name, value) in of_root(root) {
@@ -24,13 +22,65 @@ impl<'a, K: Eq + Hash, V: PartialEq> Definitions<'a, K, V> {
         Self(all)
     }
 
-    /// The value on which the other roots that `root` can use agree, and those roots.
-    fn agreed(&self, root: &Root, name: &K) -> Option<(&'a V, Vec<&'a Root>)> {
-        let usable = self.0.get(name)?.iter().filter(|(other, _)| root.borrows_from(other));
-        let (roots, values): (Vec<_>, Vec<&V>) = usable.copied().unzip();
+    /// The definitions in the other roots that `root` can use.
+    fn usable(&self, root: &Root, name: &K) -> impl DoubleEndedIterator<Item = (&'a Root, V)> {
+        self.0.get(name).into_iter().flatten().copied().filter(|(other, _)| root.borrows_from(other))
+    }
+
+    /// The value on which those agree, and their roots.
+    fn agreed(&self, root: &Root, name: &K) -> Option<(V, Vec<&'a Root>)>
+    where
+        V: PartialEq,
+    {
+        let (roots, values): (Vec<_>, Vec<V>) = self.usable(root, name).unzip();
         let first = *values.first()?;
         values.iter().all(|value| *value == first).then_some((first, roots))
     }
+}
+
+/// Injects variables into the workloads of each root, with its own contracts and those of other roots that name or list one.
+pub(super) fn inject(roots: &mut ByRoot<Root>) {
+    let by_name = Definitions::new(roots, contracts_of);
+    let mut by_workload = HashMap::<_, BTreeSet<_>>::new();
+    for ((namespace, name), contract) in roots.values().flat_map(contracts_of) {
+        for (_, workload) in contract.workloads() {
+            by_workload.entry((namespace, workload)).or_default().insert(name);
+        }
+    }
+
+    let mut found = Vec::new();
+    for root in roots.values() {
+        let mut wanted = BTreeSet::new();
+        for user in root.facts().users.iter() {
+            let namespace = user.object.namespace.as_str();
+            let owner = Owner::new(&user.object.kind, &user.object.name);
+            let owners = [owner].into_iter().chain(owner.cron_job());
+            let listing = owners.filter_map(|it| by_workload.get(&(namespace, it.name))).flatten().copied();
+            let named = user.injection.contracts.iter().map(String::as_str);
+            wanted.extend(listing.chain(named).map(|name| (namespace, name)));
+        }
+        for key @ (namespace, name) in wanted {
+            if !root.facts().injection.has_contract(namespace, name)
+                && let Some((_, contract)) = by_name.usable(root, &key).next_back()
+            {
+                found.push((root.index, namespace.to_owned(), name.to_owned(), contract.clone()));
+            }
+        }
+    }
+
+    for (root, namespace, name, contract) in found {
+        roots[root].estate.facts.injection.contracts.entry(namespace).or_default().insert(name, contract);
+    }
+    for root in roots.values_mut() {
+        root.estate.finish_contracts(root.facts().settings.is_complete);
+    }
+}
+
+/// The contracts that inject variables, by namespace and name.
+fn contracts_of(root: &Root) -> impl Iterator<Item = ((&str, &str), &Contract)> {
+    root.facts().injection.contracts.iter().flat_map(|(namespace, contracts)| {
+        contracts.iter().map(move |(name, contract)| ((namespace.as_str(), name.as_str()), contract))
+    })
 }
 
 /// Tells each root which of the issuers that it uses, but does not define, are ACME issuers. Their Secrets have no `ca.crt`.
@@ -40,7 +90,7 @@ pub(super) fn share_issuers(roots: &mut ByRoot<Root>) {
         let used: BTreeSet<_> =
             root.facts().makers.iter().filter_map(|maker| maker.issuer.as_ref()).collect();
         let foreign = used.into_iter().filter(|issuer| !root.facts().context.issuers.contains_key(issuer));
-        foreign.filter_map(|issuer| Some((issuer.clone(), *definitions.agreed(root, issuer)?.0))).collect()
+        foreign.filter_map(|issuer| Some((issuer.clone(), *definitions.agreed(root, &issuer)?.0))).collect()
     };
 
     let found: Vec<_> = roots.values().map(issuers_for).collect();
@@ -56,7 +106,7 @@ pub(super) fn name_tenant_secrets(roots: &mut ByRoot<Root>) {
         if let Some(own) = root.facts().tenants.instances.get(database) {
             return Some(own.clone());
         }
-        let (instance, holders) = definitions.agreed(root, database)?;
+        let (instance, holders) = definitions.agreed(root, &database)?;
         let gets_one = |cluster| holders.iter().any(|holder| holder.arrival(cluster) == Arrival::Surely);
         (!root.is_placed() || root.placement().clusters.iter().all(gets_one)).then(|| instance.clone())
     };

@@ -6,7 +6,6 @@
 
 mod conflicts;
 mod context;
-mod contracts;
 mod cross_root;
 mod per_cluster;
 pub(super) mod possible;
@@ -141,7 +140,8 @@ impl Root {
 
     /// Whether one entry deploys both roots, but to different clusters.
     pub(super) fn differs_in_destination_from(&self, other: &Self) -> bool {
-        self.entries.iter().any(|entry| other.entries.contains(entry)) && !self.relation(other).may_meet()
+        let mut entries = self.placement().entries.iter();
+        entries.any(|entry| other.placement().entries.contains(entry)) && !self.relation(other).may_meet()
     }
 
     /// Strips kustomize's hash suffix from an object's name.
@@ -173,7 +173,7 @@ impl Roots {
     pub(crate) fn new(roots: Vec<Root>, has_room: fn() -> bool) -> Self {
         let mut roots = place(roots);
         doubt_undeployed(&mut roots);
-        contracts::lend(&mut roots);
+        context::inject(&mut roots);
         context::share_issuers(&mut roots);
         context::name_tenant_secrets(&mut roots);
         conflicts::assign(&mut roots);
@@ -258,13 +258,15 @@ fn place(roots: Vec<Root>) -> ByRoot<Root> {
 /// If an entry has a file that was not read, that may deploy any root which nothing else does.
 fn doubt_undeployed(roots: &mut ByRoot<Root>) {
     let mut unread = Unknowns::default();
-    for entry in roots.values().filter(|it| it.entries.contains(&it.id) && it.unknowns.has(&[Unknown::File]))
+    for entry in roots
+        .values()
+        .filter(|it| it.placement().entries.contains(&it.index) && it.unknowns.has(&[Unknown::File]))
     {
         unread.extend(&entry.unknowns.inherited());
     }
 
     for root in
-        roots.values_mut().filter(|it| it.entries.is_empty() && it.role != Role::Named && !unread.is_empty())
+        roots.values_mut().filter(|it| it.routes.is_empty() && it.role != Role::Named && !unread.is_empty())
     {
         root.unknowns.extend(&unread);
         root.may_be_deployed_unseen = true;

@@ -78,6 +78,8 @@ pub(super) struct Supply<'a> {
     pub(super) keys: Option<BTreeSet<String>>,
     /// Whether one of `makers` removes the keys of all others.
     pub(super) decides_all_keys: bool,
+    /// Whether a skipped step may change one of `makers`.
+    pub(super) may_be_changed: bool,
     /// The roots of `lenders`, if they are rivals that all create the Secret.
     versions: Vec<RootId>,
 }
@@ -98,7 +100,8 @@ impl<'a> Supply<'a> {
         let makers: Rc<[_]> =
             lenders.iter().flat_map(|it| &it.makers).map(|it| Rc::new(Maker::clone(it))).collect();
         let decides_all_keys = makers.iter().any(|maker| maker.decides_all_keys());
-        Self { keys: keys_of(&lenders), lenders, makers, decides_all_keys, versions }
+        let may_be_changed = lenders.iter().any(|it| it.root.unknowns.may_change_objects());
+        Self { keys: keys_of(&lenders), lenders, makers, decides_all_keys, may_be_changed, versions }
     }
 
     /// The lenders that matter in `cluster`. A fleet often has one for each cluster, which keeps out all the others.

@@ -1,6 +1,6 @@
 //! The objects that a root defines, as far as they tell it from the other roots of its cluster.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::scan::unknown::is_unknown;
@@ -63,15 +63,6 @@ impl Inventory {
     /// Whether at least half of the smaller root's objects are in the other too, as with two overlays of one application.
     pub(crate) fn resembles(&self, other: &Self) -> bool {
         2 * self.shared_with(other) >= self.objects.len().min(other.objects.len())
-    }
-
-    /// For each of `roots`, whether another defines any of the same objects.
-    pub(crate) fn have_alternatives<'a>(roots: impl Iterator<Item = &'a Self> + Clone) -> Vec<bool> {
-        let mut holders = HashMap::<_, usize>::new();
-        for object in roots.clone().flat_map(Self::objects) {
-            *holders.entry(object).or_default() += 1;
-        }
-        roots.map(|root| root.objects().any(|object| holders.get(object) > Some(&1))).collect()
     }
 
     /// Whether one distinctive object is in all of `roots`.

@@ -53,8 +53,7 @@ pub(crate) struct Outline {
     pub(crate) role: Role,
     /// If the root is a chart that nothing deploys, the chart's folder.
     pub(crate) chart: Option<String>,
-    /// The ids of the entries that deploy the root. An entry lists itself.
-    pub(crate) entries: Vec<String>,
+    /// An entry has a route from itself.
     pub(crate) routes: BTreeSet<Route>,
     pub(crate) inventory: Inventory,
     /// Whether the root has an object of Flux or Argo CD that deploys to another cluster than its own.
@@ -65,7 +64,7 @@ impl Outline {
     /// Whether `entry` deploys this root, and only to its own cluster. An object that both define does not part them then.
     fn stays_with(&self, entry: &Self) -> bool {
         self.id != entry.id
-            && self.entries.contains(&entry.id)
+            && self.routes.iter().any(|route| route.entry == entry.id)
             && self.routes.iter().all(|route| route.destination == Destination::Local)
     }
 

@@ -47,7 +47,8 @@ pub(crate) struct Placement {
     pub(crate) representative: RootId,
     /// The entries with any destination, if the root deploys to other clusters.
     remote_clusters: Vec<Cluster>,
-    pub(super) entries: Vec<RootId>,
+    /// The entries that deploy the root. An entry lists itself.
+    pub(crate) entries: Vec<RootId>,
     pub(super) folder: String,
     pub(super) role: Role,
     is_chart: bool,
@@ -105,7 +106,8 @@ pub(super) fn place(
 
     let mut representatives = HashMap::new();
     let place = |(id, root): (RootId, &&Outline)| {
-        let own_entries = || root.entries.iter().filter_map(|entry| entries.get(entry.as_str()));
+        let names: BTreeSet<_> = root.routes.iter().map(|route| route.entry.as_str()).collect();
+        let own_entries = || names.iter().filter_map(|name| entries.get(name));
         let mut placement = Placement {
             clusters: clusters_of(root, &entries, &siblings),
             representative: id,
@@ -137,9 +139,8 @@ pub(super) fn place(
 
 /// For each entry, a cluster with any destination, by the entry's id.
 fn entries<'a>(outlines: &ByRoot<&'a Outline>, alternatives: &Overlaps) -> HashMap<&'a str, Cluster> {
-    let ids: BTreeSet<_> = outlines.values().flat_map(|root| &root.entries).collect();
-    let entries: Vec<_> =
-        outlines.iter().filter(|(_, root)| ids.contains(&root.id)).map(|(id, _)| id).collect();
+    let is_entry = |root: &Outline| root.routes.iter().any(|route| route.entry == root.id);
+    let entries: Vec<_> = outlines.iter().filter(|(_, root)| is_entry(root)).map(|(id, _)| id).collect();
 
     let with_cluster = |&entry: &RootId| {
         let cluster = Cluster {
@@ -158,30 +159,20 @@ fn clusters_of<'a>(
     entries: &HashMap<&str, Cluster>,
     siblings: &Siblings<'a>,
 ) -> Vec<Cluster> {
-    let mut by_entry = BTreeMap::<_, BTreeMap<_, Vec<_>>>::new();
+    let mut by_cluster = BTreeMap::<_, Vec<_>>::new();
     for route in &root.routes {
-        let file = if route.destination == Destination::Local { route.file.clone() } else { String::new() };
-        by_entry
-            .entry(&route.entry)
-            .or_default()
-            .entry((route.destination.clone(), file))
-            .or_default()
-            .push(route);
+        let file = if route.destination == Destination::Local { route.file.as_str() } else { "" };
+        by_cluster.entry((route.entry.as_str(), &route.destination, file)).or_default().push(route);
     }
 
     let mut clusters = Vec::new();
-    for (name, entry) in root.entries.iter().filter_map(|name| Some((name, entries.get(name.as_str())?))) {
-        for ((destination, file), routes) in
-            by_entry.remove(name).unwrap_or_else(|| [Default::default()].into())
-        {
-            // Whoever applies an entry chooses its revision.
-            let revisions =
-                routes.iter().filter(|_| *name != root.id).map(|it| it.revision.clone()).collect();
-            let siblings =
-                routes.iter().find_map(|it| siblings.get(&it.family()?)).cloned().unwrap_or_default();
-            let id = ClusterId { entry: entry.id.entry, destination };
-            clusters.push(Cluster { id, revisions, siblings, file, ..entry.clone() });
-        }
+    for ((name, destination, file), routes) in by_cluster {
+        let Some(entry) = entries.get(name) else { continue };
+        // Whoever applies an entry chooses its revision.
+        let revisions = routes.iter().filter(|_| name != root.id).map(|it| it.revision.clone()).collect();
+        let siblings = routes.iter().find_map(|it| siblings.get(&it.family()?)).cloned().unwrap_or_default();
+        let id = ClusterId { entry: entry.id.entry, destination: destination.clone() };
+        clusters.push(Cluster { id, revisions, siblings, file: file.to_owned(), ..entry.clone() });
     }
     clusters.sort_by(|left, right| left.id.cmp(&right.id));
     clusters

@@ -22,7 +22,6 @@ impl Outline {
     }
 
     fn on(mut self, route: Route) -> Self {
-        self.entries.extend((!self.entries.contains(&route.entry)).then(|| route.entry.clone()));
         self.routes.insert(route);
         self
     }

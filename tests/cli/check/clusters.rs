@@ -118,7 +118,7 @@ fn a_contract_of_one_cluster_still_sees_the_overlays_that_nothing_deploys() {
     repository.file("apps/all.yaml", &deployers);
     repository.kustomization("x", "namespace: shop\n", &[("secret.yaml", SECRET)]);
     repository.kustomization("y", "namespace: shop\n", &[("secret.yaml", &broken_secret())]);
-    assert_eq!(check(&repository), ["rules/web.yaml shop False KeysInvalid"]);
+    assert_eq!(check(&repository), ["rules/web.yaml shop False KeysInvalid", "rules/web.yaml shop Unknown"]);
 
     repository.file(".covenant.yaml", "scan: {made-elsewhere: [shop/web]}\n");
     assert_eq!(check(&repository), ["rules/web.yaml shop False KeysInvalid", "rules/web.yaml shop True"]);

@@ -9,7 +9,6 @@ use std::path::Path;
 use super::subtrees::{Subtrees, common_folder};
 use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
-use crate::cli::check::classify::kind_of;
 use crate::cli::check::manifest::Identity;
 use crate::cli::input::object::Object;
 use crate::cli::paths::Folder;
@@ -144,7 +143,7 @@ fn mentions(root: &Root, namespace: &str) -> Vec<Mention> {
             role,
             shows_values,
         };
-        if kind_of(&object) == Some(Kind::SecretContract) {
+        if Kind::of(object.api_version(), object.kind()) == Some(Kind::SecretContract) {
             let name = EffectiveContract::of_object(&object.value).secret_name.unwrap_or_default();
             mentions.push(mention(SecretName::new(&reference.namespace, name), None, false));
         }

@@ -25,12 +25,12 @@ pub(super) fn mark_tenants(outlines: &mut ByRoot<Outline>, sources: &ByRoot<Sour
         _ => Err(id),
     };
 
-    let mut by_cluster = HashMap::<_, Inventory>::new();
+    let mut by_cluster = HashMap::<_, Outline>::new();
     for (id, source) in roots() {
-        insert_tenants_as_written(by_cluster.entry(cluster_of(id)).or_default(), source);
+        insert_tenants_as_written(&mut by_cluster.entry(cluster_of(id)).or_default().inventory, source);
     }
     let is_stage: HashMap<_, _> =
-        by_cluster.keys().zip(Inventory::have_alternatives(by_cluster.values())).collect();
+        by_cluster.keys().zip(Outline::have_alternatives(&Vec::from_iter(by_cluster.values()))).collect();
 
     for (id, source) in roots() {
         let inventory = &mut outlines[id].inventory;
