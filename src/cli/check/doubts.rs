@@ -121,14 +121,12 @@ impl<'a> Doubts<'a> {
 
     fn add(&mut self, secret: &'a SecretName, contracts: &[ObjectId], is_declared: bool) {
         let Some((_, writers)) = self.index.holders(&Key::Makers(secret.clone())) else { return };
-        let creators: Vec<_> =
-            writers.iter().filter(|id| creates(self.index.manifest(**id), secret)).collect();
-        let own: BTreeSet<_> = creators.iter().map(|id| id.root).collect();
-        let users = contracts.iter().filter(|id| !own.contains(&id.root));
+        let creators = writers.iter().filter(|id| creates(self.index.manifest(**id), secret));
+        let creators: BTreeSet<_> = creators.map(|id| self.home(*id)).collect();
+        let users: BTreeSet<_> = contracts.iter().map(|id| self.home(*id)).collect();
 
-        let users: Vec<_> = users.map(|id| self.home(*id)).collect::<BTreeSet<_>>().into_iter().collect();
-        let creators = creators.iter().map(|id| self.home(**id));
-        let creators: Vec<_> = creators.collect::<BTreeSet<_>>().into_iter().collect();
+        let users = Vec::from_iter(&users - &creators);
+        let creators = Vec::from_iter(creators);
         for &user in users.iter().filter(|_| !creators.is_empty()) {
             let doubt = self.find(Demand { user, others: &users, is_declared }, secret, &creators);
             self.all.insert((user, secret), doubt);

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::deployers::{application, application_set, at_revision, local, named};
 use super::estate::{kustomized, manifest, workload};
-use super::{NOT_EVALUATED, READY, UNKNOWN, deploy, whole, without_token};
+use super::{READY, UNKNOWN, deploy, whole, without_token};
 use crate::repository::Repository;
 
 #[test]
@@ -119,5 +119,5 @@ fn a_new_key_of_a_secret_that_is_pinned_to_a_tag_is_not_evaluated() {
     assert!(!repository.scanned(&["--base", "HEAD"]).contains("ClusterUncertain"));
 
     repository.folder("web", &[with_token]).folder("keys", &[whole()]);
-    assert_eq!(repository.scanned(&["--base", "HEAD"]), NOT_EVALUATED);
+    assert_eq!(repository.scanned(&["--base", "HEAD"]), "note ClusterUncertain");
 }
