@@ -39,7 +39,7 @@ impl Roots {
             };
             for row in &mut rows {
                 row.may_be_changed =
-                    root.unknowns.may_change_fields() || row.borrowed.is_some_and(|it| it.may_be_changed);
+                    root.unknowns.may_change_fields() || row.supplied.is_some_and(|it| it.may_be_changed);
             }
 
             let scope =

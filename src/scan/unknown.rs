@@ -170,7 +170,7 @@ impl Unknowns {
     }
 
     /// Whether a file or a release that was not read may make `secret` for another root.
-    pub(super) fn may_lend(&self, secret: Option<&SecretName>) -> bool {
+    pub(super) fn may_supply(&self, secret: Option<&SecretName>) -> bool {
         let is_in_release = |secret: &SecretName| {
             if secret.is_anywhere() {
                 self.has_release()

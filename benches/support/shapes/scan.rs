@@ -61,10 +61,10 @@ pub const SHAPES: &[Shape] = &[
         prints: |count| format!("name: login-{}\n", count - 1),
     },
     Shape {
-        name: "roots that borrow one Secret",
+        name: "roots that use one Secret",
         command: SCAN,
         count: 200,
-        generate: borrowers_of_one_secret,
+        generate: users_of_one_secret,
         code: 0,
         prints: evaluated,
     },
@@ -232,7 +232,7 @@ fn volumes_in_one_workload(top: &Path, count: usize) {
     write(top, "all.yaml", &(each(count, |number| secret(&format!("login-{number}"))) + &workload));
 }
 
-fn borrowers_of_one_secret(top: &Path, roots: usize) {
+fn users_of_one_secret(top: &Path, roots: usize) {
     kustomization(top, "platform", "shop", &external_secret("login"));
     for name in (0..roots).map(|number| format!("app-{number}")) {
         kustomization(top, &name, "shop", &user(&name, "login"));

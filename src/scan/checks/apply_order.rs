@@ -38,8 +38,7 @@ fn may_come_from_elsewhere(scope: &Scope<'_>, row: &Row<'_>) -> bool {
     let mut others = scope.roots.iter().filter(|other| other.index != scope.root.index);
     scope.facts.is_declared(row.secret)
         || scope.facts.is_presumed(row.secret)
-        || others
-            .any(|other| !other.facts().own_makers(row.secret).is_empty() && scope.root.borrows_from(other))
+        || others.any(|other| !other.facts().own_makers(row.secret).is_empty() && scope.root.can_use(other))
 }
 
 /// Reports `user` if all `creators` of the Secret come too late for it, or if all are deleted too early.

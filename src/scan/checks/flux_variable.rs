@@ -153,9 +153,9 @@ fn takes_all_as_variables(used: &Use) -> bool {
 }
 
 fn is_filled_from(&Scope { facts, root, roots, .. }: &Scope<'_>, secret: &SecretName, name: &str) -> bool {
-    let lender = roots.foreign_maker(root, secret).map(|(_, lender)| lender.facts());
+    let supplier = roots.foreign_maker(root, secret).map(|(_, supplier)| supplier.facts());
     let (makers, _) = facts.makers_of(secret);
-    let mut holders = [facts].into_iter().chain(lender);
+    let mut holders = [facts].into_iter().chain(supplier);
     holders.any(|it| makers.iter().any(|maker| it.substitutions.is_undefined_in(&maker.object, name)))
 }
 

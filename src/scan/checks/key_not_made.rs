@@ -47,7 +47,7 @@ fn missing_keys(facts: &Facts, row: &Row<'_>, user: &User, references: &[&Use]) 
     }
     let has = if is_stored {
         "in the cluster it has".to_owned()
-    } else if let Some(clusters) = row.borrowed.and_then(|borrowed| borrowed.lacking_in.as_ref()) {
+    } else if let Some(clusters) = row.supplied.and_then(|supplied| supplied.lacking_in.as_ref()) {
         format!("{clusters}, it has")
     } else {
         match makers.as_slice() {

@@ -34,8 +34,10 @@ fn finding(
     }
 
     // An operator that makes a Secret as a side effect may make a ConfigMap of the same name too.
-    let maker =
-        facts.own_makers(&secret).into_iter().find(|maker| !maker.is_byproduct && !roots.is_lent(maker))?;
+    let maker = facts
+        .own_makers(&secret)
+        .into_iter()
+        .find(|maker| !maker.is_byproduct && !roots.is_used_elsewhere(maker))?;
     let mut config_maps = roots.iter().flat_map(|root| &root.facts().context.config_maps);
     if config_maps.any(|config_map| may_be(&config_map.name, &secret.name)) {
         return None;

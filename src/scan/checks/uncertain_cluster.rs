@@ -6,7 +6,7 @@ use crate::scan::collect::links::Doubt;
 use crate::scan::{Evaluation, Finding, Row, ScanReason};
 
 pub(super) fn check(&Scope { root, change, .. }: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
-    let (Some(Doubt { lender, cause }), Some((user, _))) = (row.doubt(), row.most_affected()) else {
+    let (Some(Doubt { supplier, cause }), Some((user, _))) = (row.doubt(), row.most_affected()) else {
         return Vec::new();
     };
     let secret = root.unhashed(row.secret);
@@ -19,7 +19,7 @@ pub(super) fn check(&Scope { root, change, .. }: &Scope<'_>, row: &Row<'_>) -> V
         return Vec::new();
     }
 
-    let summary = format!("{lender} makes {}, but {cause}", needed(row, user));
+    let summary = format!("{supplier} makes {}, but {cause}", needed(row, user));
     let remedy = format!(
         "make sure that each cluster gets the Secret with the keys in use, {}",
         cause.way_to_certainty("scan", root.placement())

@@ -10,8 +10,10 @@ pub(super) fn check(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
     let Some(tenant) = row.makers.iter().map(|maker| &maker.object).find(|it| it.is_tenant()) else {
         return Vec::new();
     };
-    let facts =
-        scope.roots.foreign_maker(scope.root, row.secret).map_or(scope.facts, |(_, lender)| lender.facts());
+    let facts = scope
+        .roots
+        .foreign_maker(scope.root, row.secret)
+        .map_or(scope.facts, |(_, supplier)| supplier.facts());
     let Some(delivery) = facts.tenants.rotating.get(&tenant.id) else { return Vec::new() };
 
     let finding = |(user, uses): &(&User, Vec<&Use>)| {

@@ -14,8 +14,8 @@ impl Facts {
     /// objects that target it but will have no effect.
     pub(crate) fn makers_of(&self, secret: &SecretName) -> (Vec<&Maker>, Vec<&Maker>) {
         let (mut makers, ineffective) = self.split_makers(secret);
-        if let Some(borrowed) = self.links.borrowed.get(secret) {
-            makers.extend(borrowed.makers.iter().map(Rc::as_ref));
+        if let Some(supplied) = self.links.supplied.get(secret) {
+            makers.extend(supplied.makers.iter().map(Rc::as_ref));
         }
         (makers, ineffective)
     }
@@ -107,8 +107,8 @@ impl Facts {
         if declared.is_empty() && !any_creates(&all) {
             return None;
         }
-        let borrowed = self.links.borrowed.get(secret).map(|borrowed| borrowed.keys.clone());
-        let sets = [self.predict(&own).exact_keys().cloned()].into_iter().chain(borrowed).chain(declared);
+        let supplied = self.links.supplied.get(secret).map(|supplied| supplied.keys.clone());
+        let sets = [self.predict(&own).exact_keys().cloned()].into_iter().chain(supplied).chain(declared);
         Some(sets.collect::<Option<Vec<_>>>()?.into_iter().flatten().collect())
     }
 

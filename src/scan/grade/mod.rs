@@ -42,10 +42,10 @@ pub(super) fn grade(scope: &Scope<'_>, drafts: Vec<Draft<'_>>, ignore: &Ignores)
 
 /// Turns an error about a Secret's content into a warning if it is only a guess that the Secret is in that cluster.
 fn lower_if_guessed(scope: &Scope<'_>, finding: &mut Finding) {
-    let borrowed = finding.secret.as_ref().and_then(|secret| scope.facts.links.borrowed.get(secret));
+    let supplied = finding.secret.as_ref().and_then(|secret| scope.facts.links.supplied.get(secret));
     if finding.severity == Severity::Error
         && matches!(finding.reason, ScanReason::KeyNotMade | ScanReason::PullSecretIgnored)
-        && borrowed.is_some_and(|borrowed| borrowed.rests_on_guess)
+        && supplied.is_some_and(|supplied| supplied.rests_on_guess)
     {
         finding.severity = Severity::Warning;
         finding.text.summary += " (if the destinations of the two are the same cluster)";

@@ -45,6 +45,7 @@ fn may_be_changed(&Scope { facts, root, roots, change, .. }: &Scope<'_>, finding
     }
 
     // The root does not define the Secret, unless it does so in a file that was not read.
-    let lender = roots.foreign_maker(root, secret).filter(|(_, lender)| root.borrows_from(lender));
-    root.unknowns.affect_findings() || lender.is_some_and(|(_, lender)| lender.unknowns.may_change_objects())
+    let supplier = roots.foreign_maker(root, secret).filter(|(_, supplier)| root.can_use(supplier));
+    root.unknowns.affect_findings()
+        || supplier.is_some_and(|(_, supplier)| supplier.unknowns.may_change_objects())
 }

@@ -24,7 +24,7 @@ impl<'a, K: Eq + Hash, V: Copy> Definitions<'a, K, V> {
 
     /// The definitions in the other roots that `root` can use.
     fn usable(&self, root: &Root, name: &K) -> impl DoubleEndedIterator<Item = (&'a Root, V)> {
-        self.0.get(name).into_iter().flatten().copied().filter(|(other, _)| root.borrows_from(other))
+        self.0.get(name).into_iter().flatten().copied().filter(|(other, _)| root.can_use(other))
     }
 
     /// The value on which those agree, and their roots.

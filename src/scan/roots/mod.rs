@@ -17,7 +17,7 @@ use std::ops::Deref;
 use std::rc::Rc;
 
 pub(crate) use self::cross_root::ForeignMaker;
-use self::cross_root::Lenders;
+use self::cross_root::Suppliers;
 use super::collect::Facts;
 use super::makers::Maker;
 use super::topology::{
@@ -111,13 +111,13 @@ impl Root {
     }
 
     /// Whether this root can rely on the Secrets of another.
-    pub(super) fn borrows_from(&self, other: &Self) -> bool {
+    pub(super) fn can_use(&self, other: &Self) -> bool {
         self.relation(other).is_usable()
     }
 
     /// Whether the objects of `other` count for this root, which may be `other` itself.
     pub(super) fn sees(&self, other: &Self) -> bool {
-        self.index == other.index || self.borrows_from(other)
+        self.index == other.index || self.can_use(other)
     }
 
     pub(super) fn is_placed(&self) -> bool {
@@ -162,7 +162,7 @@ pub(crate) struct Roots {
     all: ByRoot<Root>,
     /// The Secrets that one set of manifests provides and another uses, or that a reference with an unknown part may mean.
     /// Each is stored as (id of the providing object, Secret name).
-    lent: HashSet<(usize, String)>,
+    used_elsewhere: HashSet<(usize, String)>,
     /// The roots that have a file or a release which was not read.
     with_unread_files: Vec<RootId>,
 }
@@ -179,20 +179,20 @@ impl Roots {
         conflicts::assign(&mut roots);
         context::pass_issuers_to_listener_sets(&mut roots);
 
-        let mut lenders = Lenders::new(&roots);
-        let links: Vec<_> = roots.values().map(|root| lenders.lend_to(root, has_room)).collect();
-        let mut lent = lenders.into_lent();
-        for (root, (borrowed, foreign)) in roots.values_mut().zip(links) {
-            root.estate.facts.links.borrowed = borrowed;
+        let mut suppliers = Suppliers::new(&roots);
+        let links: Vec<_> = roots.values().map(|root| suppliers.link(root, has_room)).collect();
+        let mut used_elsewhere = suppliers.into_used();
+        for (root, (supplied, foreign)) in roots.values_mut().zip(links) {
+            root.estate.facts.links.supplied = supplied;
             root.foreign_makers = foreign;
         }
 
-        lent.extend(possible::assign(&mut roots));
-        unused::offer(&mut roots, &lent);
+        used_elsewhere.extend(possible::assign(&mut roots));
+        unused::offer(&mut roots, &used_elsewhere);
         let unread =
             roots.values().filter(|root| root.unknowns.has(&[Unknown::File]) || root.unknowns.has_release());
         let with_unread_files = unread.map(|root| root.index).collect();
-        Self { all: roots, lent, with_unread_files }
+        Self { all: roots, used_elsewhere, with_unread_files }
     }
 
     /// Wraps a single set of manifests, which is evaluated in isolation.
@@ -200,8 +200,8 @@ impl Roots {
         let mut all = place(vec![root]);
         context::name_tenant_secrets(&mut all);
         context::pass_issuers_to_listener_sets(&mut all);
-        let lent = possible::assign(&mut all);
-        Self { all, lent, with_unread_files: Vec::new() }
+        let used_elsewhere = possible::assign(&mut all);
+        Self { all, used_elsewhere, with_unread_files: Vec::new() }
     }
 
     /// Iterates over the roots in their original order.
@@ -221,10 +221,10 @@ impl Roots {
         let mut unread = self.with_unread_files.iter().map(|root| &self.all[*root]);
         root.unknowns.has(&[Unknown::File, Unknown::Names])
             || root.unknowns.has_release()
-            || unread.any(|other| other.unknowns.may_lend(secret) && root.borrows_from(other))
+            || unread.any(|other| other.unknowns.may_supply(secret) && root.can_use(other))
     }
 
-    /// A maker of `secret` outside `root`, with the root that defines it. Prefers one that `root` can borrow.
+    /// A maker of `secret` outside `root`, with the root that defines it. Prefers one that `root` can use.
     pub(super) fn foreign_maker<'a>(
         &'a self,
         root: &'a Root,
@@ -235,8 +235,8 @@ impl Roots {
     }
 
     /// Whether another root uses the Secret of `maker`, or a reference with an unknown part may mean it.
-    pub(super) fn is_lent(&self, maker: &Maker) -> bool {
-        self.lent.contains(&(maker.object.id, maker.secret.clone()))
+    pub(super) fn is_used_elsewhere(&self, maker: &Maker) -> bool {
+        self.used_elsewhere.contains(&(maker.object.id, maker.secret.clone()))
     }
 }
 

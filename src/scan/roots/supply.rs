@@ -1,4 +1,4 @@
-//! The lenders of one Secret. All roots that have the same lenders share one such list, and the copies of its makers.
+//! The suppliers of one Secret. All roots that have the same suppliers share one such list, and the copies of its makers.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -11,7 +11,7 @@ use crate::scan::topology::{Arrival, Cluster, Inventory, Presence, RootId};
 use crate::scan::unknown::is_unknown;
 
 /// A root that writes a Secret which another root uses.
-pub(super) struct Lender<'a> {
+pub(super) struct Supplier<'a> {
     pub(super) root: &'a Root,
     pub(super) makers: Vec<&'a Maker>,
     prediction: Prediction,
@@ -19,7 +19,7 @@ pub(super) struct Lender<'a> {
     may_write_any: bool,
 }
 
-impl<'a> Lender<'a> {
+impl<'a> Supplier<'a> {
     /// `None` unless `root` creates `secret`.
     pub(super) fn creating(root: &'a Root, secret: &SecretName) -> Option<Self> {
         Self::new(root, root.facts().own_makers(secret))
@@ -62,55 +62,56 @@ impl<'a> Lender<'a> {
     }
 }
 
-/// The keys that `lenders` write together, if all of those are known.
-pub(super) fn keys_of<'a>(lenders: impl IntoIterator<Item = &'a Lender<'a>>) -> Option<BTreeSet<String>> {
-    let sets: Vec<_> = lenders.into_iter().map(|it| it.prediction.exact_keys()).collect::<Option<_>>()?;
+/// The keys that `suppliers` write together, if all of those are known.
+pub(super) fn keys_of<'a>(suppliers: impl IntoIterator<Item = &'a Supplier<'a>>) -> Option<BTreeSet<String>> {
+    let sets: Vec<_> = suppliers.into_iter().map(|it| it.prediction.exact_keys()).collect::<Option<_>>()?;
     Some(sets.into_iter().flatten().cloned().collect())
 }
 
 /// The roots that write one Secret, and are in reach of a user.
 pub(super) struct Supply<'a> {
     /// Those that create the Secret come first.
-    pub(super) lenders: Vec<Lender<'a>>,
-    /// Copies of the makers of `lenders`.
+    pub(super) suppliers: Vec<Supplier<'a>>,
+    /// Copies of the makers of `suppliers`.
     pub(super) makers: Rc<[Rc<Maker>]>,
-    /// The keys that `lenders` write together, if all of those are known.
+    /// The keys that `suppliers` write together, if all of those are known.
     pub(super) keys: Option<BTreeSet<String>>,
     /// Whether one of `makers` removes the keys of all others.
     pub(super) decides_all_keys: bool,
     /// Whether a skipped step may change one of `makers`.
     pub(super) may_be_changed: bool,
-    /// The roots of `lenders`, if they are rivals that all create the Secret.
+    /// The roots of `suppliers`, if they are rivals that all create the Secret.
     versions: Vec<RootId>,
 }
 
 impl<'a> Supply<'a> {
     /// Both lists of roots are sorted.
     pub(super) fn new(secret: &SecretName, creating: &[&'a Root], merging: &[&'a Root]) -> Self {
-        let mut lenders: Vec<_> = creating.iter().filter_map(|root| Lender::creating(root, secret)).collect();
-        let mut versions: Vec<_> = lenders.iter().map(|it| it.root.index).collect();
+        let mut suppliers: Vec<_> =
+            creating.iter().filter_map(|root| Supplier::creating(root, secret)).collect();
+        let mut versions: Vec<_> = suppliers.iter().map(|it| it.root.index).collect();
         let only_merging = merging.iter().filter(|root| versions.binary_search(&root.index).is_err());
-        lenders.extend(only_merging.filter_map(|root| Lender::merging(root, secret)));
+        suppliers.extend(only_merging.filter_map(|root| Supplier::merging(root, secret)));
 
-        if versions.len() < lenders.len()
-            || !Inventory::are_all_rivals(lenders.iter().map(|it| &it.root.inventory))
+        if versions.len() < suppliers.len()
+            || !Inventory::are_all_rivals(suppliers.iter().map(|it| &it.root.inventory))
         {
             versions.clear();
         }
         let makers: Rc<[_]> =
-            lenders.iter().flat_map(|it| &it.makers).map(|it| Rc::new(Maker::clone(it))).collect();
+            suppliers.iter().flat_map(|it| &it.makers).map(|it| Rc::new(Maker::clone(it))).collect();
         let decides_all_keys = makers.iter().any(|maker| maker.decides_all_keys());
-        let may_be_changed = lenders.iter().any(|it| it.root.unknowns.may_change_objects());
-        Self { keys: keys_of(&lenders), lenders, makers, decides_all_keys, may_be_changed, versions }
+        let may_be_changed = suppliers.iter().any(|it| it.root.unknowns.may_change_objects());
+        Self { keys: keys_of(&suppliers), suppliers, makers, decides_all_keys, may_be_changed, versions }
     }
 
-    /// The lenders that matter in `cluster`. A fleet often has one for each cluster, which keeps out all the others.
-    pub(super) fn near(&self, cluster: &Cluster) -> &[Lender<'a>] {
-        let Some(first) = self.lenders.first() else { return &[] };
+    /// The suppliers that matter in `cluster`. A fleet often has one for each cluster, which keeps out all the others.
+    pub(super) fn near(&self, cluster: &Cluster) -> &[Supplier<'a>] {
+        let Some(first) = self.suppliers.first() else { return &[] };
         let sure = first.root.topology.roots_in(cluster, Presence::AtLeast(Arrival::Surely), &self.versions);
         let position =
             if let [only] = sure.as_slice() { self.versions.binary_search(only).ok() } else { None };
-        position.and_then(|it| self.lenders.get(it..=it)).unwrap_or(&self.lenders)
+        position.and_then(|it| self.suppliers.get(it..=it)).unwrap_or(&self.suppliers)
     }
 
     /// How certain it is that a root which creates the Secret is in `cluster`.
@@ -119,9 +120,10 @@ impl<'a> Supply<'a> {
         creators.map(|it| it.root.arrival(cluster)).max().unwrap_or(Arrival::No)
     }
 
-    /// The makers, beginning with those of the lenders `first`.
-    pub(super) fn makers_from<'b>(&self, first: impl Iterator<Item = &'b Lender<'b>>) -> Rc<[Rc<Maker>]> {
-        let ids: BTreeSet<_> = first.flat_map(|lender| &lender.makers).map(|maker| maker.object.id).collect();
+    /// The makers, beginning with those of the suppliers `first`.
+    pub(super) fn makers_from<'b>(&self, first: impl Iterator<Item = &'b Supplier<'b>>) -> Rc<[Rc<Maker>]> {
+        let ids: BTreeSet<_> =
+            first.flat_map(|supplier| &supplier.makers).map(|maker| maker.object.id).collect();
         if ids.is_empty() {
             return Rc::clone(&self.makers);
         }

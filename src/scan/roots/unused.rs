@@ -10,9 +10,9 @@ use crate::scan::similar::{Candidate, Candidates};
 use crate::scan::topology::{ByRoot, Role};
 
 /// Collects "did you mean" candidates for the missing Secrets of each root, in `Links::unused`. A candidate is an unused
-/// Secret in another root whose name resembles that of a missing Secret. The Secrets in `lent` count as used.
-pub(super) fn offer(roots: &mut ByRoot<Root>, lent: &HashSet<(usize, String)>) {
-    let unused = unused(roots, lent);
+/// Secret in another root whose name resembles that of a missing Secret. The Secrets in `used_elsewhere` count as used.
+pub(super) fn offer(roots: &mut ByRoot<Root>, used_elsewhere: &HashSet<(usize, String)>) {
+    let unused = unused(roots, used_elsewhere);
     let missing: Vec<_> = roots.values().map(missing).collect();
 
     // All roots share one index. Giving each root all unused Secrets of its namespaces would take quadratic memory.
@@ -24,7 +24,7 @@ pub(super) fn offer(roots: &mut ByRoot<Root>, lent: &HashSet<(usize, String)>) {
     let suggestions = |(root, missing): (&Root, &Vec<&SecretName>)| -> BTreeMap<_, _> {
         let similar = missing.iter().flat_map(|secret| candidates.similar(secret, &BTreeSet::new(), true));
         let in_reach = |secret: SecretName| {
-            let (_, maker) = unused.get(&secret)?.iter().find(|(holder, _)| root.borrows_from(holder))?;
+            let (_, maker) = unused.get(&secret)?.iter().find(|(holder, _)| root.can_use(holder))?;
             Some((secret, Maker::clone(maker)))
         };
         similar.filter_map(in_reach).collect()
@@ -39,7 +39,7 @@ pub(super) fn offer(roots: &mut ByRoot<Root>, lent: &HashSet<(usize, String)>) {
 /// The Secrets that nothing uses and whose namespace and name are known, each with its makers.
 fn unused<'a>(
     roots: &'a ByRoot<Root>,
-    lent: &HashSet<(usize, String)>,
+    used_elsewhere: &HashSet<(usize, String)>,
 ) -> BTreeMap<SecretName, Vec<(&'a Root, &'a Maker)>> {
     let mut unused = BTreeMap::<_, Vec<_>>::new();
     for root in roots.values().filter(|root| root.role != Role::Stray) {
@@ -47,8 +47,8 @@ fn unused<'a>(
             root.facts().users.referenced().into_iter().map(|secret| &secret.name).collect();
         for maker in root.facts().makers.iter().filter(|it| it.reach == Reach::Namespace && !it.is_byproduct)
         {
-            let is_used =
-                used.contains(&maker.secret) || lent.contains(&(maker.object.id, maker.secret.clone()));
+            let is_used = used.contains(&maker.secret)
+                || used_elsewhere.contains(&(maker.object.id, maker.secret.clone()));
             if !is_used && maker.namespace.is_some() && !maker.target().is_unknown() {
                 unused.entry(maker.target()).or_default().push((root, maker));
             }

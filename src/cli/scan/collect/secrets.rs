@@ -17,7 +17,7 @@ pub(crate) struct MergedSecrets<'a> {
     in_use: BTreeSet<&'a SecretName>,
     /// The Secrets to list in the report. With `--base`, unchanged Secrets are left out.
     listed: BTreeMap<&'a SecretName, Secret>,
-    /// Each Secret with the sorted ids of the makers that a root has listed for it. Many roots may borrow the same makers.
+    /// Each Secret with the sorted ids of the makers that a root has listed for it. Many roots may use the same makers.
     makers: HashSet<(&'a SecretName, Vec<usize>)>,
     /// The result that each error and warning gives its Secret. Another root than the finding's may use that Secret.
     faulty: Vec<(SecretName, Outcome)>,

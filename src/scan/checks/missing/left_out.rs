@@ -107,7 +107,7 @@ pub(super) fn in_other_environment(&Case { scope, row, .. }: &Case<'_>) -> Optio
 fn lies_with_other_environment(&Scope { root, roots, .. }: &Scope<'_>, holder: &Root) -> bool {
     let applied = roots.iter().filter(|it| it.role == topology::Role::Applied);
     let nearer = applied.filter(|it| it.nearness(holder) > root.nearness(holder));
-    let is_own = |other: &Root| root.borrows_from(other);
+    let is_own = |other: &Root| root.can_use(other);
     // Of two roots that are equally near, the one of another environment counts.
     nearer.max_by_key(|it| (it.nearness(holder), !is_own(it))).is_some_and(|it| !is_own(it))
 }

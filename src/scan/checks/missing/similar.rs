@@ -42,8 +42,8 @@ pub(super) fn secret(&Case { scope, row, candidates }: &Case<'_>) -> Option<Expl
     );
     let Some(Maker { object, .. }) = maker else { return Some(explanation) };
     // A Secret that another root uses has its own purpose, so the similar name is probably not a typo.
-    let is_lent = facts.makers.of_object(object).iter().any(|it| scope.roots.is_lent(it));
-    Some(explanation.related_to(object).only_advice_if(is_lent))
+    let is_used_elsewhere = facts.makers.of_object(object).iter().any(|it| scope.roots.is_used_elsewhere(it));
+    Some(explanation.related_to(object).only_advice_if(is_used_elsewhere))
 }
 
 /// Collects the Secrets that can be suggested in place of the `missing` ones.
