@@ -66,8 +66,9 @@ fn misspelled(object: &Object) -> Option<Finding> {
 
     // Tell a wrong `apiVersion` from another project's kind that has the same name as one of ours. Assume a mistake only if
     // the API group is missing or resembles one of Covenant's.
-    let is_meant = !api_version.contains('/') || Kind::ALL.iter().any(|known| is_near(group, known.group()));
-    let (meant, field, given, supported) = if is_meant && let Some(meant) = named {
+    let is_meant =
+        |_: &Kind| !api_version.contains('/') || Kind::ALL.iter().any(|known| is_near(group, known.group()));
+    let (meant, field, given, supported) = if let Some(meant) = named.filter(is_meant) {
         (meant, "apiVersion", api_version, vec![meant.api_version()])
     } else {
         let of_group: Vec<_> = Kind::ALL.into_iter().filter(|kind| kind.group() == group).collect();
