@@ -133,11 +133,11 @@ impl<'a> Run<'a> {
                 Some(own) if index.topology.arrival(overlay, own) == Arrival::Surely => vec![Some(own)],
                 _ => index.clusters(overlay),
             };
-            let may_be_own = |other: &Option<&Cluster>| {
-                view.cluster.zip(*other).is_none_or(|(own, it)| it.arrival_from(own) >= Arrival::Possibly)
+            let may_be_own = |other: Option<&Cluster>| {
+                view.cluster.zip(other).is_none_or(|(own, it)| it.arrival_from(own) >= Arrival::Possibly)
             };
             let beside = |cluster| (overlay, View::new(index, view.cluster, Some((overlay, cluster))));
-            views.extend(clusters.into_iter().filter(may_be_own).map(beside));
+            views.extend(clusters.into_iter().filter(|it| may_be_own(*it)).map(beside));
         }
         views
     }

@@ -12,6 +12,7 @@ use super::previous::Previous;
 use super::source::Source;
 use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
+use crate::cli::input::yaml::Node;
 use crate::rules::world::{self, Objects, World as _};
 use crate::scan::makers::Reach;
 use crate::scan::topology::{ByRoot, Cluster, InRoot, RootId, Topology};
@@ -170,7 +171,7 @@ impl Index {
     fn undeployed_copies(&self) -> Vec<ObjectId> {
         let name_and_spec = |id: ObjectId| {
             let tenant = self.manifest(id);
-            (&tenant.identity.name, tenant.node.get("spec").map(|spec| spec.to_value()))
+            (&tenant.identity.name, tenant.node.get("spec").map(Node::to_value))
         };
         let tenants =
             || self.objects().filter(|id| self.manifest(*id).kind() == Some(Kind::PostgreSQLTenant));

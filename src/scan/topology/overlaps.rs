@@ -27,7 +27,9 @@ impl Overlaps {
 
         let members: BTreeSet<_> = holders.into_values().filter(|roots| roots.len() > 1).collect();
         for (position, roots) in members.iter().enumerate() {
-            roots.iter().for_each(|root| groups[*root].push(GroupId(position)));
+            for root in roots {
+                groups[*root].push(GroupId(position));
+            }
         }
         Self { members: members.into_iter().collect(), groups }
     }

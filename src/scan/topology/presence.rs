@@ -78,8 +78,10 @@ pub(super) struct Directory {
     /// The roots that have no cluster.
     anywhere: Vec<RootId>,
     entry_count: usize,
-    answers: RefCell<HashMap<(ClusterId, Arrival), Rc<[RootId]>>>,
+    answers: RefCell<HashMap<Question, Rc<[RootId]>>>,
 }
+
+type Question = (ClusterId, Arrival);
 
 impl Directory {
     pub(super) fn new(roots: &ByRoot<Placement>) -> Self {
