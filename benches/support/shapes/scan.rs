@@ -106,7 +106,7 @@ pub const SHAPES: &[Shape] = &[
         count: 200,
         generate: secrets_for_each_namespace,
         code: 0,
-        prints: |count| evaluated(APPLICATIONS * count),
+        prints: |count| format!("{} to keys that are not known", APPLICATIONS * count),
     },
 ];
 
