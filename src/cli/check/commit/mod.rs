@@ -363,12 +363,9 @@ pub(super) fn is_compared(manifest: &Manifest) -> bool {
 }
 
 fn deletion(secret: &str, maker: &str) -> Doubt {
-    Doubt::Missing(Message {
-        summary: format!("Secret \"{secret}\" will be deleted, because {maker} names another Secret now")
-            .into(),
-        remedy: "use the Secret's new name in the contract and its workloads too, or keep the old name"
-            .into(),
-    })
+    let summary = format!("Secret \"{secret}\" will be deleted, because {maker} names another Secret now");
+    let remedy = "use the Secret's new name in the contract and its workloads too, or keep the old name";
+    Doubt::Missing(Message { summary: summary.into(), remedy: remedy.into() })
 }
 
 /// Whether one of `makers` is of a kind that can make its Secret by creating an ExternalSecret.
