@@ -70,7 +70,7 @@ type Keys<'a> = BTreeMap<&'a str, bool>;
 type Consumer<'a> = (&'a User, Vec<&'a str>);
 
 /// Generates contracts for the Secrets in `rows`, with names that differ from those of the existing contracts.
-pub(super) fn generate(facts: &Facts, rows: &[Row<'_>]) -> Generated {
+pub(crate) fn generate(facts: &Facts, rows: &[Row<'_>]) -> Generated {
     let mut taken = facts.injection.defined.clone();
     let workloads = Workloads::new(facts);
     let mut contracts = Vec::new();
@@ -234,7 +234,7 @@ fn consumers<'a>(row: &'a Row<'_>) -> BTreeMap<(Keys<'a>, bool), Vec<Consumer<'a
         for ((container, pulls), keys) in containers {
             let same = consumers.entry((keys, pulls)).or_default();
             match same.last_mut() {
-                Some((last, containers)) if std::ptr::eq(*last, *user) => containers.extend(container),
+                Some((last, containers)) if last.object.id == user.object.id => containers.extend(container),
                 _ => same.push((user, Vec::from_iter(container))),
             }
         }

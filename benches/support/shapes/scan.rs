@@ -61,10 +61,10 @@ pub const SHAPES: &[Shape] = &[
         prints: |count| format!("name: login-{}\n", count - 1),
     },
     Shape {
-        name: "roots that borrow one Secret",
+        name: "roots that use one Secret",
         command: SCAN,
         count: 200,
-        generate: borrowers_of_one_secret,
+        generate: users_of_one_secret,
         code: 0,
         prints: evaluated,
     },
@@ -99,6 +99,14 @@ pub const SHAPES: &[Shape] = &[
         generate: ignored_findings,
         code: 0,
         prints: |count| format!("{count} findings ignored"),
+    },
+    Shape {
+        name: "ClusterExternalSecrets that list each namespace",
+        command: SCAN,
+        count: 200,
+        generate: secrets_for_each_namespace,
+        code: 0,
+        prints: |count| format!("{} to keys that are not known", APPLICATIONS * count),
     },
 ];
 
@@ -224,7 +232,7 @@ fn volumes_in_one_workload(top: &Path, count: usize) {
     write(top, "all.yaml", &(each(count, |number| secret(&format!("login-{number}"))) + &workload));
 }
 
-fn borrowers_of_one_secret(top: &Path, roots: usize) {
+fn users_of_one_secret(top: &Path, roots: usize) {
     kustomization(top, "platform", "shop", &external_secret("login"));
     for name in (0..roots).map(|number| format!("app-{number}")) {
         kustomization(top, &name, "shop", &user(&name, "login"));
@@ -238,5 +246,22 @@ fn roots_that_lack_a_secret(top: &Path, roots: usize) {
         let objects = user(&format!("web-{number}"), &format!("outside-{number}"))
             + &secret(&format!("unused-login-{number}"));
         kustomization(top, &format!("app-{number}"), "shop", &objects);
+    }
+}
+
+/// Each root has its own namespace, and uses all of a few Secrets whose makers list every namespace.
+fn secrets_for_each_namespace(top: &Path, roots: usize) {
+    let namespaces = each(roots, |number| format!("team-{number}, "));
+    let makers = each(APPLICATIONS, |number| {
+        let spec = format!(
+            "spec: {{namespaces: [{namespaces}], externalSecretSpec: {{data: [{{secretKey: password}}]}}}}"
+        );
+        object("external-secrets.io/v1", "ClusterExternalSecret", &format!("login-{number}"), &spec)
+    });
+    kustomization(top, "platform", "platform", &makers);
+
+    let users = each(APPLICATIONS, |number| user(&format!("web-{number}"), &format!("login-{number}")));
+    for name in (0..roots).map(|number| format!("team-{number}")) {
+        kustomization(top, &name, &name, &users);
     }
 }

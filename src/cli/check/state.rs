@@ -3,13 +3,16 @@
 use super::contract_source::ContractSource;
 use super::origin::Origin;
 use super::report::{Condition, Entry, Finding, Part, Violation, WorkloadFinding};
+use crate::api::Message;
 use crate::api::conditions::{ConditionStatus, ContractCondition, ContractReason};
+use crate::cli::input::object::Object;
 use crate::rules::finding::Severity;
 use crate::rules::secret_contract::state::{self, Report};
+use crate::scan::ScanReason;
 
 /// Copies a contract's conditions and findings from `report` into `entry`. Unlike in the contract's status, long lists are
 /// not truncated.
-pub(crate) fn describe(entry: &mut Entry, report: &Report, source: ContractSource<'_>, strict: bool) {
+pub(crate) fn describe(entry: &mut Entry, report: &Report, source: ContractSource<'_, '_>, strict: bool) {
     entry.ready = report.verdict(ContractCondition::Ready).map(|ready| ready.status);
     for (condition, verdict) in &report.conditions {
         let status = verdict.status;
@@ -41,6 +44,20 @@ pub(crate) fn describe(entry: &mut Entry, report: &Report, source: ContractSourc
     unknown(entry, report, source, strict);
 }
 
+/// Fails a contract whose Secret another manifest takes from its maker. The values may pass, but are not the intended ones.
+pub(crate) fn add_conflict(entry: &mut Entry, conflict: &Message, contract: &Object) {
+    let reason = ScanReason::MakerConflict.as_str();
+    let finding = Finding::new(Severity::Error, reason, &conflict.summary, &conflict.remedy);
+    entry.findings.push(finding.in_place(&contract.place_of(["spec", "secretRef", "name"])));
+
+    let status = ConditionStatus::False;
+    entry.ready = Some(status);
+    let is_open = |it: &&mut Condition| it.type_ == ContractCondition::Ready.as_str() && it.status != status;
+    if let Some(ready) = entry.conditions.iter_mut().find(is_open) {
+        *ready = Condition { status, reason, message: conflict.to_string(), ..*ready };
+    }
+}
+
 fn violation(found: &state::Violation) -> Violation {
     Violation {
         key: found.key.clone(),
@@ -62,7 +79,7 @@ fn workload_finding(found: &state::WorkloadFinding) -> WorkloadFinding {
 }
 
 /// Converts the informational notes in `report` to findings.
-fn notes(report: &Report, source: ContractSource<'_>) -> Vec<Finding> {
+fn notes(report: &Report, source: ContractSource<'_, '_>) -> Vec<Finding> {
     let note = |(condition, note): &(ContractCondition, String)| {
         let verdict = report.verdict(*condition)?;
         let part =
@@ -76,7 +93,7 @@ fn notes(report: &Report, source: ContractSource<'_>) -> Vec<Finding> {
 /// invalid or unsupported, because other findings report that.
 ///
 /// If `strict` is set and Ready is Unknown, adds an error to `entry.findings` instead.
-fn unknown(entry: &mut Entry, report: &Report, source: ContractSource<'_>, strict: bool) {
+fn unknown(entry: &mut Entry, report: &Report, source: ContractSource<'_, '_>, strict: bool) {
     let Some(ready) = report.verdict(ContractCondition::Ready) else { return };
     let is_evaluated = !matches!(ready.reason, ContractReason::NotSupported | ContractReason::InvalidSpec);
     let unknowns = if is_evaluated { source.unknowns(report) } else { Vec::new() };

@@ -35,11 +35,10 @@ fn check_secret(scope: &Scope<'_>, row: &Row<'_>) -> Option<Finding> {
 
 /// Whether something outside this root may make the Secret. Nothing orders that, so the Secret may be there in time.
 fn may_come_from_elsewhere(scope: &Scope<'_>, row: &Row<'_>) -> bool {
-    let mut others = scope.roots.iter().filter(|other| !std::ptr::eq(*other, scope.root));
+    let mut others = scope.roots.iter().filter(|other| other.index != scope.root.index);
     scope.facts.is_declared(row.secret)
         || scope.facts.is_presumed(row.secret)
-        || others
-            .any(|other| !other.facts().own_makers(row.secret).is_empty() && scope.root.borrows_from(other))
+        || others.any(|other| !other.facts().own_makers(row.secret).is_empty() && scope.root.can_use(other))
 }
 
 /// Reports `user` if all `creators` of the Secret come too late for it, or if all are deleted too early.

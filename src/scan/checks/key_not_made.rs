@@ -9,6 +9,7 @@ use crate::rules::finding::Severity;
 use crate::rules::suggestion::nearest;
 use crate::rules::text::first_of;
 use crate::scan::collect::Facts;
+use crate::scan::collect::row::Guess;
 use crate::scan::sops::USE_SOPS_EDIT;
 use crate::scan::{Finding, Presence, Row, ScanReason, Use, User, Way, redact};
 
@@ -49,9 +50,7 @@ pub(super) fn removed_variables(Scope { root, change, .. }: &Scope<'_>, row: &Ro
 }
 
 fn missing_keys(facts: &Facts, row: &Row<'_>, user: &User, references: &[&Use]) -> Option<Finding> {
-    // All ClusterIssuers read one namespace, and many installations choose another than the usual one.
-    let keys =
-        row.keys.as_ref().filter(|_| !row.is_guess_for(user) || user.object.kind == "ClusterIssuer")?;
+    let keys = row.keys.as_ref().filter(|_| row.guess_for(user) < Guess::Secret)?;
     // Istio also accepts a certificate under `cert` and `key`, so such a Secret does not need `tls.crt` and `tls.key`.
     let has_certificate = keys.contains("cert") && keys.contains("key");
     let needed = references.iter().filter(|it| !(it.optional || it.way == Way::Tls && has_certificate));
@@ -74,7 +73,7 @@ fn missing_keys(facts: &Facts, row: &Row<'_>, user: &User, references: &[&Use]) 
     }
     let has = if is_stored {
         "in the cluster it has".to_owned()
-    } else if let Some(clusters) = row.borrowed.and_then(|borrowed| borrowed.lacking_in.as_ref()) {
+    } else if let Some(clusters) = row.supplied.and_then(|supplied| supplied.lacking_in.as_ref()) {
         format!("{clusters}, it has")
     } else {
         match makers.as_slice() {

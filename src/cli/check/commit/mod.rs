@@ -17,17 +17,20 @@ use serde_json::Value;
 
 use self::fields::Schemas;
 use self::frozen::{PATCH_ANNOTATION, UpdatePolicy};
-use super::facts::InputFacts;
-use super::inventory::Inventory;
+use super::index::Index;
+use super::input_secret::{InputSecret, Writer};
+use super::manifest::{Manifest, Purpose};
 use super::origin::Origin;
-use crate::api::Kind;
+use crate::api::names::DATABASE_GROUP;
 use crate::api::secret_contract::EffectiveContract;
+use crate::api::{Kind, Message};
 use crate::cli::input::object::{Object, Place};
 use crate::cli::server::Server;
-use crate::rules::facts::{ContractFacts, Lookup, SecretFacts};
+use crate::format::is_dns_label;
+use crate::rules::facts::{ContractFacts, Doubt, Lookup, Prediction, SecretFacts};
 use crate::scan::ObjectRef;
 use crate::scan::collect::definitions::changes_maker;
-use crate::scan::makers::{Maker, Makers, Role, plural};
+use crate::scan::makers::{Maker, Makers, Role, has_row, plural};
 use crate::scan::unknown::is_unknown;
 
 /// What applying a maker does to its Secret.
@@ -76,17 +79,22 @@ pub(crate) struct Commit {
 
 impl Commit {
     /// Looks up the makers in the namespaces of the input's contracts, or with `--affected` all makers.
-    pub(crate) fn read(server: &Server, inventory: &mut Inventory, is_affected: bool) -> Self {
-        let contracts = inventory.objects.values().filter(|(kind, _)| *kind == Kind::SecretContract);
-        let namespaces: BTreeSet<&str> =
-            contracts.map(|(_, object)| inventory.namespace_of(object)).collect();
-
+    pub(crate) fn read(
+        server: &Server,
+        index: &Index,
+        is_affected: bool,
+        diagnostics: &mut Vec<String>,
+    ) -> Self {
         let mut commit = Self::default();
         let mut schemas = Schemas::new(server);
         let mut unread = BTreeSet::new();
         let mut unserved = BTreeSet::new();
-        for (reference, object) in inventory.facts.compared_makers() {
-            if !is_affected && !namespaces.contains(reference.namespace.as_str()) {
+        for manifest in index.applied().into_values().filter(|it| is_compared(it)) {
+            let object = manifest.object();
+            let reference = ObjectRef::new(&object.value, &manifest.identity.namespace, 0);
+            if !is_dns_label(&reference.namespace)
+                || !is_affected && !index.namespaces.contains(&reference.namespace)
+            {
                 continue;
             }
 
@@ -103,10 +111,7 @@ impl Commit {
 
             let compared = Compared {
                 effect: effect(object, &stored, &mut schemas),
-                secret: Maker::of_object(&object.value, &reference)
-                    .into_iter()
-                    .next()
-                    .map(|maker| maker.secret),
+                secret: manifest.makers.first().map(|maker| maker.secret.clone()),
                 update_policy: UpdatePolicy::new(&reference.kind, &object.value, &stored),
                 place: object.place.clone(),
             };
@@ -117,14 +122,14 @@ impl Commit {
         }
 
         for plural in unread {
-            inventory.diagnostics.push(format!(
+            diagnostics.push(format!(
                 "the stored {plural} cannot be read, so a change to them may go unnoticed; check that you have \
                  permission to get them"
             ));
         }
         // This is no error, because the same commit may install or upgrade the operator.
         for (kind, api_version) in unserved {
-            inventory.diagnostics.push(format!(
+            diagnostics.push(format!(
                 "the cluster does not serve {kind} in {api_version}, so those manifests cannot be applied; \
                  correct their apiVersion, or install the operator first"
             ));
@@ -140,20 +145,20 @@ impl Commit {
     /// Returns where the Secret's values will come from.
     pub(crate) fn apply(
         &self,
-        given: &InputFacts,
+        given: &InputSecret<'_>,
         contract: &EffectiveContract<'_>,
-        namespace: &str,
         facts: &mut ContractFacts,
         stored: &mut ContractFacts,
     ) -> Origin {
-        let makers = given.makers(namespace, contract.secret_name.unwrap_or_default());
+        let (makers, namespace) = (given.makers(), given.name.namespace.as_str());
+        let prediction = &mut facts.prediction;
         if let Lookup::Found(secret) = &stored.secret {
-            self.correct_predicted_keys(facts, &makers, namespace, secret);
+            self.correct_predicted_keys(prediction, &makers, namespace, secret);
         }
-        if matches!(stored.secret, Lookup::Forbidden | Lookup::Failed(_))
-            && let Some((_, policy)) = self.update_policy(&makers, namespace)
-        {
-            facts.may_keep_old_keys = policy.rules_out_updates();
+        let may_be_frozen = matches!(stored.secret, Lookup::Forbidden | Lookup::Failed(_))
+            && self.update_policy(&makers, namespace).is_some_and(|(_, policy)| policy.rules_out_updates());
+        if may_be_frozen {
+            prediction.doubt.get_or_insert(Doubt::MayKeepOldKeys);
         }
 
         let mut origin = Origin::Cluster { keys: Vec::new() };
@@ -164,16 +169,17 @@ impl Commit {
                 }
             }
             // The Secret stays unreadable, so that the result says why its keys are in doubt.
-            Fate::Written if facts.may_keep_old_keys && facts.produced_keys.is_some() => {}
+            Fate::Written if may_be_frozen && prediction.is_complete && !prediction.is_encrypted => {}
             Fate::Frozen { advice, keys } => {
                 origin = Origin::Frozen { advice, keys };
-                facts.produced_keys = None;
-                facts.sealed_keys = None;
+                prediction.is_complete = false;
             }
             Fate::Missing { deleted_by } => {
                 stored.secret = Lookup::Absent;
-                facts.deleted_by = deleted_by;
-                facts.made_by = None;
+                prediction.made_by = None;
+                if let Some(maker) = deleted_by {
+                    prediction.doubt = Some(deletion(&given.name.name, &maker));
+                }
             }
             Fate::Written => {
                 if matches!(stored.secret, Lookup::Found(_) | Lookup::Absent)
@@ -181,7 +187,7 @@ impl Commit {
                     && policy.has_orphaned()
                 {
                     origin = Origin::Orphaned { maker: maker.to_string() };
-                    facts.may_keep_old_keys = true;
+                    prediction.doubt.get_or_insert(Doubt::MayKeepOldKeys);
                 }
 
                 stored.secret = Lookup::NotInInput;
@@ -199,25 +205,26 @@ impl Commit {
         origin
     }
 
-    /// Corrects the keys that `facts` predict from the manifests with what `secret`, the Secret in the cluster, shows.
+    /// Corrects the keys that the manifests predict with what `secret`, the Secret in the cluster, shows.
     fn correct_predicted_keys(
         &self,
-        facts: &mut ContractFacts,
+        prediction: &mut Prediction,
         makers: &[&Maker],
         namespace: &str,
         secret: &SecretFacts,
     ) {
-        if let Some(keys) = &mut facts.produced_keys {
-            keys.extend(self.foreign_keys(makers, namespace, secret));
-        }
-        if frozen::is_annotated(secret, PATCH_ANNOTATION)
-            && let Some(keys) = &mut facts.sealed_keys
-            && makers.iter().any(|maker| maker.object.kind == "SealedSecret")
+        let is_of_kind = |maker: &Maker, kind| maker.object.kind == kind;
+        if !prediction.is_encrypted {
+            prediction.keys.extend(self.foreign_keys(makers, namespace, secret));
+        } else if frozen::is_annotated(secret, PATCH_ANNOTATION)
+            && makers.iter().any(|maker| is_of_kind(maker, "SealedSecret"))
         {
-            keys.extend(secret.data.keys().cloned());
+            prediction.keys.extend(secret.data.keys().cloned());
         }
-        facts.may_lack_ca = !secret.data.contains_key("ca.crt")
-            && makers.iter().all(|maker| maker.object.kind == "Certificate");
+        if !secret.data.contains_key("ca.crt") && makers.iter().all(|maker| is_of_kind(maker, "Certificate"))
+        {
+            prediction.doubt.get_or_insert(Doubt::MayLackCa);
+        }
     }
 
     /// Decides what `makers`, the Secret's makers in the input, do to `stored`, the Secret in the cluster.
@@ -289,25 +296,19 @@ impl Commit {
     }
 
     /// Whether a maker that was not compared may add keys to the contract's Secret. This may read that maker.
-    pub(crate) fn may_add_keys(
-        &self,
-        server: &Server,
-        given: &InputFacts,
-        contract: &EffectiveContract<'_>,
-        namespace: &str,
-    ) -> bool {
-        let makers = given.makers(namespace, contract.secret_name.unwrap_or_default());
-        let keeps_keys = |maker: &Maker| {
-            let manifest = given.uncompared_maker(&maker.object);
-            manifest.is_some_and(|manifest| uncompared::keeps_keys(server, manifest, maker))
+    pub(crate) fn may_add_keys(&self, server: &Server, given: &InputSecret<'_>) -> bool {
+        let keeps_keys = |Writer { manifest, maker, .. }: &Writer<'_>| {
+            let is_known =
+                has_row(maker.object.group(), &maker.object.kind) && manifest.purpose != Purpose::Fact;
+            is_known && !is_compared(manifest) && uncompared::keeps_keys(server, manifest.object(), maker)
         };
-        makers.iter().any(|maker| self.effect(maker) == Effect::MayAdd && !keeps_keys(maker))
+        given.writers.iter().any(|writer| self.effect(&writer.maker) == Effect::MayAdd && !keeps_keys(writer))
     }
 
     /// The position of a compared manifest that makes this Secret, or whose stored version does.
-    pub(crate) fn place_of_maker(&self, given: &InputFacts, namespace: &str, secret: &str) -> Option<&Place> {
-        let mut makers = given.makers(namespace, secret);
-        makers.extend(self.before.of_secret(namespace, secret));
+    pub(crate) fn place_of_maker(&self, given: &InputSecret<'_>) -> Option<&Place> {
+        let mut makers = given.makers();
+        makers.extend(self.before.of_secret(&given.name.namespace, &given.name.name));
         makers.iter().find_map(|maker| self.compared.get(&maker.object)).map(|compared| &compared.place)
     }
 
@@ -347,6 +348,24 @@ impl Commit {
             before.iter().filter_map(|maker| maker.keys.as_ref()).flatten().collect();
         secret.data.keys().filter(|key| !own.contains(key)).cloned().collect()
     }
+}
+
+/// Whether `manifest` is a maker that is compared with its version in the cluster.
+pub(super) fn is_compared(manifest: &Manifest) -> bool {
+    let groups =
+        ["external-secrets.io", "bitnami.com", "cert-manager.io", DATABASE_GROUP, "secrets.hashicorp.com"];
+    let (group, _) = manifest.node.text_at(&["apiVersion"]).split_once('/').unwrap_or_default();
+    let kind = manifest.node.text_at(&["kind"]);
+    !manifest.is_unreadable
+        && groups.contains(&group)
+        && has_row(group, kind)
+        && kind != "ClusterExternalSecret"
+}
+
+fn deletion(secret: &str, maker: &str) -> Doubt {
+    let summary = format!("Secret \"{secret}\" will be deleted, because {maker} names another Secret now");
+    let remedy = "use the Secret's new name in the contract and its workloads too, or keep the old name";
+    Doubt::Missing(Message { summary: summary.into(), remedy: remedy.into() })
 }
 
 /// Whether one of `makers` is of a kind that can make its Secret by creating an ExternalSecret.
