@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::api::Message;
 use crate::cli::input::object::Object;
 use crate::scan::SecretName;
-use crate::scan::makers::Maker;
+use crate::scan::makers::{Maker, frozen};
 use crate::scan::unknown::{UNLISTED_KEYS, is_unknown};
 
 /// A tool that replaces placeholders in a Secret's values.
@@ -13,6 +13,8 @@ use crate::scan::unknown::{UNLISTED_KEYS, is_unknown};
 pub(crate) enum Filler {
     Flux,
     VaultPlugin,
+    /// Whoever fills in a stub that its deployer writes only once.
+    Other,
 }
 
 impl Filler {
@@ -21,6 +23,13 @@ impl Filler {
         let annotation = |name| secret.at(["metadata", "annotations", name]);
         if secret.kind() != "Secret" {
             return None;
+        }
+
+        let is_empty = |key: &str| {
+            ["data", "stringData"].iter().any(|map| secret.at([map, key]).is_some_and(|it| it == ""))
+        };
+        if frozen::left_to_others(&secret.value).any(is_empty) {
+            return Some(Self::Other);
         }
 
         // The plugin finds `<key>` only at the path that the annotation names. `<path:…#key>` names its own.
@@ -36,6 +45,7 @@ impl Filler {
     /// Whether `value` has one of the tool's placeholders.
     pub(super) fn fills(self, value: &[u8]) -> bool {
         match self {
+            Self::Other => value.is_empty(),
             Self::Flux => value.windows(2).any(|pair| pair == b"${"),
             Self::VaultPlugin => value.iter().skip_while(|byte| **byte != b'<').any(|byte| *byte == b'>'),
         }
@@ -43,6 +53,7 @@ impl Filler {
 
     pub(super) const fn name(self) -> &'static str {
         match self {
+            Self::Other => "whoever fills in its empty values",
             Self::Flux => "Flux's postBuild",
             Self::VaultPlugin => "the Argo CD Vault Plugin",
         }

@@ -63,8 +63,11 @@ pub(crate) fn read(loader: &mut Loader<'_>, file: &str) -> Plain {
 
 /// Whether a file has only Secrets, and a name such as `secret.example.yaml`.
 pub(crate) fn is_sample(file: &str, objects: &[Resource]) -> bool {
-    let last_word = file_name(file).rsplit(['.', '-', '_']).nth(1).unwrap_or_default().to_lowercase();
-    ["example", "sample", "template", "tmpl", "dist"].contains(&last_word.as_str())
+    let name = file_name(file).to_lowercase();
+    let last_word = |separators: &[char]| name.rsplit(separators).nth(1).unwrap_or_default();
+    // `email-template.yaml` is no sample.
+    (["example", "sample"].contains(&last_word(&['.', '-', '_']))
+        || ["template", "tmpl", "dist"].contains(&last_word(&['.'])))
         && !objects.is_empty()
         && objects.iter().all(|object| object.kind() == "Secret")
 }

@@ -7,15 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Scope;
 use crate::api::postgresql_tenant::delivery::placeholders;
-use crate::go::quote::quote_bounded;
-use crate::rules::text::first_of;
+use crate::rules::text::counted;
 use crate::scan::handling::{DEFINE_OR_ESCAPE, Sources};
 use crate::scan::makers::Maker;
 use crate::scan::roots::Root;
 use crate::scan::{Finding, ObjectRef, ScanReason, SecretName, Use, Way};
-
-/// The maximum number of variables in one message.
-const MAX_LISTED: usize = 6;
 
 /// The variables that containers get from Secrets, each with those Secrets.
 type FromSecrets<'a> = BTreeMap<String, BTreeSet<&'a SecretName>>;
@@ -49,14 +45,15 @@ pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
             let Some(field) = fields.first() else { continue };
             match unescaped(scope, &variables, object, sources, name) {
                 Some(finding) => findings.push(finding.at(field)),
-                None => others.push((name, field)),
+                None => others.push(field),
             }
         }
 
-        if let Some((_, field)) = others.first().filter(|_| sources.unread.is_empty()) {
-            let names = first_of(others.iter().map(|(name, _)| quote_bounded(name)), MAX_LISTED);
+        // The names are not printed, because a password may have `${` by chance.
+        if let Some(field) = others.first().filter(|_| sources.unread.is_empty()) {
+            let variables = counted(others.len(), "variable");
             let summary =
-                format!("{object} uses {names}, which no substitution source of {} defines", sources.owner);
+                format!("{object} uses {variables} that no substitution source of {} defines", sources.owner);
             findings.push(warning(summary).at(field));
         }
     }

@@ -29,7 +29,11 @@ pub(super) fn removed_variables(Scope { root, change, .. }: &Scope<'_>, row: &Ro
         let takes_all = |used: &&Use| used.way == Way::Variable && used.key.is_none();
         let (user, _) = row.users.iter().find(|(_, uses)| uses.iter().any(takes_all))?;
         let former = change.as_ref()?.former_keys(root, row.secret)?;
-        let removed: BTreeSet<_> = former.iter().map(String::as_str).filter(|key| row.lacks(key)).collect();
+        // Any other key may be a password that was pasted into an env file, and that the change cleans up.
+        let is_variable =
+            |key: &&str| key.chars().all(|letter| matches!(letter, 'A'..='Z' | '0'..='9' | '_'));
+        let removed: BTreeSet<_> =
+            former.iter().map(String::as_str).filter(is_variable).filter(|key| row.lacks(key)).collect();
         let first = *removed.first()?;
 
         let summary = format!(

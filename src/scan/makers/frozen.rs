@@ -29,8 +29,19 @@ pub(super) fn keys(
         (is_true("/immutable") && !is_recreated(object)).then_some("immutable: true")
     };
 
-    let ignored = word(value_at(object, "/metadata/annotations"), IGNORED_KEYS).unwrap_or_default();
-    let ignored: BTreeSet<_> = ignored.split(',').collect();
+    let ignored: BTreeSet<_> = ignored_keys(object).collect();
     let setting = |key: &str| of_all.or(ignored.contains(key).then_some("an entry in ignoreDifferences"));
     keys.iter().filter_map(|key| setting(key).map(|it| (key.clone(), it))).collect()
+}
+
+/// The keys of a Secret's manifest whose values its deployer leaves to others, once the Secret exists.
+pub(crate) fn left_to_others(secret: &Value) -> impl Iterator<Item = &str> {
+    let maps = ["data", "stringData"].into_iter().filter_map(|map| secret.get(map)?.as_object());
+    let is_written_once = has_flux_setting(secret, "ssa", "IfNotPresent");
+    let all = maps.flat_map(|map| map.keys()).filter(move |_| is_written_once);
+    all.map(String::as_str).chain(ignored_keys(secret))
+}
+
+fn ignored_keys(secret: &Value) -> impl Iterator<Item = &str> {
+    word(value_at(secret, "/metadata/annotations"), IGNORED_KEYS).into_iter().flat_map(|keys| keys.split(','))
 }

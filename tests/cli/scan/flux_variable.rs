@@ -28,6 +28,7 @@ fn a_flux_variable_is_reported_only_if_all_sources_are_known() {
         );
 
         assert_eq!(repository.file("app/web.yaml", &pod).scan(&[]), expected(0, findings), "{text}");
+        repository.run(&["scan", "."]).assert_stdout_lacks("MIAL");
     }
 }
 

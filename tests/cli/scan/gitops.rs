@@ -104,3 +104,57 @@ fn a_sample_is_a_maker_only_if_it_is_named_or_deployed() {
     assert_eq!(result(&repository, &["shop/web.yaml", "shop/secret.example.yaml"]), "Ok");
     assert_eq!(result(repository.file("cluster/sync.yaml", &flux("shop", "shop", "")), &["."]), "Ok");
 }
+
+#[test]
+fn a_word_in_a_file_name_alone_makes_no_sample() {
+    let repository = Repository::new("no-sample");
+    repository
+        .file("shop/web.yaml", &deployment("web", "mail", "token"))
+        .file("shop/email-template.yaml", MAIL_SECRET);
+
+    assert_eq!(result(&repository, &["."]), "Ok");
+}
+
+/// A folder whose Deployment takes a key that its Secret lacks, and that has `other` too.
+fn misspelt_key(name: &str, other: &str) -> Repository {
+    let repository = Repository::new(name);
+    repository.file("shop/web.yaml", &deployment("web", "mail", "tokn")).file("shop/mail.yaml", MAIL_SECRET);
+    repository.file("shop/other.yaml", other);
+    repository
+}
+
+#[test]
+fn neither_a_broken_example_nor_a_doubt_about_another_object_hides_a_missing_key() {
+    let named =
+        |kind: &str, name: &str| format!("apiVersion: v1\nkind: {kind}\nmetadata: {{name: '{name}'}}\n");
+    let optional = ", postBuild: {substituteFrom: [{kind: ConfigMap, name: site, optional: true}]}";
+
+    for (deployer, settings, other) in [
+        ("examples/sync.yaml", "", "replicas: 3\n".to_owned()),
+        ("cluster/sync.yaml", "", named("ConfigMap", "site-${STAGE}")),
+        ("cluster/sync.yaml", "", named("Group", "Platform_Admins")),
+        ("cluster/sync.yaml", optional, named("ConfigMap", "urls") + "data: {url: '${db.url}'}\n"),
+    ] {
+        let repository = misspelt_key("hidden-key", &other);
+        repository.file(deployer, &flux("shop", "shop", settings));
+
+        repository.run(&["scan", "."]).assert_code(1).assert_prints("KeyNotMade");
+    }
+}
+
+#[test]
+fn check_leaves_an_empty_stub_to_whoever_fills_it() {
+    let contract = "apiVersion: secrets.codepop.tech/v1alpha1\nkind: SecretContract\nmetadata: {name: mail}\n\
+                    spec: {secretRef: {name: mail}, requiredKeys: [{name: token}]}\n";
+    let repository = Repository::new("stub");
+    repository.file("shop/contract.yaml", contract).file("cluster/sync.yaml", &flux("shop", "shop", ""));
+
+    for (policy, code, result) in [("IfNotPresent", 0, "1 Unknown"), ("Override", 1, "1 not Ready")] {
+        let annotations = format!("annotations: {{kustomize.toolkit.fluxcd.io/ssa: {policy}}}");
+        let stub = format!(
+            "apiVersion: v1\nkind: Secret\nmetadata: {{name: mail, {annotations}}}\nstringData: {{token: ''}}\n"
+        );
+
+        repository.file("shop/mail.yaml", &stub).run(&["check", "."]).assert_code(code).assert_prints(result);
+    }
+}

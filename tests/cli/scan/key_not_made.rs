@@ -161,9 +161,9 @@ fn a_key_that_a_change_takes_from_env_from_is_named_in_a_note() {
         let generator = format!("secretGenerator: [{{name: mail, literals: [{literals}]}}]\n");
         repository.kustomization("web", &generator, &[("web.yaml", &text(&[taking_whole("mail")]))])
     };
-    write("LOGIN=CANARY, TOKEN=CANARY").commit();
+    write("LOGIN=CANARY, TOKEN=CANARY, pasted2CANARY=").commit();
 
     assert_eq!(write("LOGIN=CANARY, PIN=CANARY, TOKEN=CANARY").scan(&BASE).findings, "");
     let run = write("LOGIN=CANARY").run(&["scan", ".", "--base", "HEAD", "--strict"]);
-    run.assert_code(0).assert_prints("the change removes the key \"TOKEN\"");
+    run.assert_code(0).assert_prints("the change removes the key \"TOKEN\"").assert_stdout_lacks("CANARY");
 }

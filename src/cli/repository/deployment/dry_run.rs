@@ -10,8 +10,6 @@ use crate::rules::facts::WorkloadFacts;
 use crate::scan::sops::is_ciphertext;
 use crate::scan::unknown::is_unknown;
 
-/// The built-in kinds that allow other names than DNS subdomains, besides those of RBAC.
-const FREE_NAMES: [&str; 4] = ["APIService", "CertificateSigningRequest", "IPAddress", "PodDisruptionBudget"];
 const MAX_LABEL: usize = 63;
 
 /// What is wrong with a field, and its remedy.
@@ -37,18 +35,19 @@ pub(super) fn refusals(object: &Resource, written: &Node, common_metadata: &Node
         let text = field.text_at(&[]);
         let (kind, (flaw, remedy)) = match flaw {
             // A parent's patch or an admission webhook may give the Kustomization a `postBuild`.
-            _ if text.contains("${") && object.substitution.is_none() => (ProblemKind::Plugin, VARIABLE),
+            _ if text.contains("${") && object.substitution.is_none() => (ProblemKind::Selection, VARIABLE),
             _ if is_unknown(text) && flaw != ENCRYPTED_NUMBER => return None,
             _ => (ProblemKind::Invalid, flaw),
         };
         let summary = format!("Flux cannot apply a {}, because {flaw}", object.kind());
         Some(Problem::at(kind, field, message(summary, remedy)))
     };
-    let flaws = [of_metadata(object, common_metadata), of_data(object, written), of_workload(object)];
+    let flaws =
+        [of_metadata(object, written, common_metadata), of_data(object, written), of_workload(object)];
     flaws.into_iter().flatten().filter_map(problem).collect()
 }
 
-fn of_metadata<'a>(object: &'a Resource, common_metadata: &Node) -> Vec<(&'a Node, Flaw)> {
+fn of_metadata<'a>(object: &'a Resource, written: &Node, common_metadata: &Node) -> Vec<(&'a Node, Flaw)> {
     let mut flaws = Vec::new();
     let metadata = object.node.nearest(["metadata"]);
     if object.api_version().is_empty() && !object.kind().is_empty() {
@@ -56,9 +55,21 @@ fn of_metadata<'a>(object: &'a Resource, common_metadata: &Node) -> Vec<(&'a Nod
     }
 
     let name = object.name();
-    // `SecretRefused` reports the other names of a Secret.
-    let is_free = FREE_NAMES.contains(&object.kind()) || object.api_version().starts_with("rbac.");
-    let is_checked = !is_free && (object.kind() != "Secret" || !is_secret_key(name));
+    let is_checked = match object.kind() {
+        // `SecretRefused` reports the other names of a Secret.
+        "Secret" => !is_secret_key(name),
+        "ConfigMap" => true,
+        kind if object.is_built_in()
+            && object.node.field(WorkloadFacts::pod_spec_path(kind)).is_some_and(has_containers) =>
+        {
+            true
+        }
+        // Some other kinds allow more names, as those of RBAC do.
+        _ => {
+            written.text_at(&["metadata", "name"]).contains("${")
+                && !object.api_version().starts_with("rbac.")
+        }
+    };
     if is_checked && !name.is_empty() && !is_dns_subdomain(name) {
         flaws.push((metadata.nearest(["name"]), NAME));
     }
@@ -119,6 +130,10 @@ fn of_workload(object: &Resource) -> Vec<(&Node, Flaw)> {
         flaws.extend(invalid_labels(metadata));
     }
     flaws
+}
+
+fn has_containers(spec: &Node) -> bool {
+    spec.get("containers").is_some()
 }
 
 /// The API server takes null for an empty string.

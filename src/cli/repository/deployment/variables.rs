@@ -9,7 +9,7 @@ use super::written::Written;
 use crate::api::{Kind, Message};
 use crate::cli::input::yaml::{self, Node};
 use crate::cli::repository::kustomize::{Build, MAX_OBJECT_WEIGHT, Stop};
-use crate::cli::repository::problem::{Problem, ProblemKind};
+use crate::cli::repository::problem::{Problem, ProblemKind, reclassify};
 use crate::cli::repository::resource::Resource;
 use crate::go::quote::visible;
 use crate::rules::plausibility::is_sops_ciphertext;
@@ -147,6 +147,11 @@ impl Variables {
             object.substitution =
                 Some(Rc::new(Substitution { undefined, sources: Rc::clone(&self.sources) }));
             object.unknown_variables = std::mem::take(&mut walk.unknown);
+        }
+
+        // If the unread sources are missing or empty, Flux substitutes nothing.
+        if self.values.is_empty() && !self.is_complete() {
+            reclassify(&mut walk.failures, ProblemKind::Invalid, ProblemKind::Selection);
         }
         walk.failures
     }
