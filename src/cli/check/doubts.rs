@@ -96,11 +96,16 @@ impl<'a> Doubts<'a> {
         }
 
         let topology = &self.index.topology;
-        let is_conflict = if sealed.root == plain.root {
+        let [of_sealed, of_plain] = [sealed, plain].map(|it| &self.index.sources[it.root]);
+        let schedule = Schedule::of_object(&plain.manifest.object().value);
+        let is_conflict = if schedule.is_some_and(|it| !it.is_installed_by(of_plain.root.installer)) {
+            false
+        } else if sealed.root == plain.root {
             sealed.root != Index::FILES || own.file == other.file
         } else {
             let clusters = &topology.placement(plain.root).clusters;
-            clusters.iter().any(|cluster| topology.arrival(sealed.root, cluster) == Arrival::Surely)
+            of_plain.shares_branch_with(of_sealed)
+                && clusters.iter().any(|cluster| topology.arrival(sealed.root, cluster) == Arrival::Surely)
         };
         let summary = format!(
             "{} has no effect in a cluster that also gets the Secret at {}",

@@ -33,6 +33,8 @@ pub enum ProblemKind {
     Encrypted,
     /// A patch does not apply. Kustomize would fail, but Covenant skips the patch and continues.
     Patch,
+    /// Like `Patch`, for an inline patch with a placeholder, which a generator or a parent may fill in first.
+    UnfilledPatch,
     /// A file or folder does not exist.
     Missing,
     /// Kustomizations include each other.
@@ -85,7 +87,7 @@ impl ProblemKind {
             Self::ChartInput => &[Unknown::File, Unknown::Fields],
             Self::Plugin => &[Unknown::Objects, Unknown::Fields],
             Self::Selection => &[Unknown::Objects, Unknown::Selection],
-            Self::Patch => &[Unknown::Fields],
+            Self::Patch | Self::UnfilledPatch => &[Unknown::Fields],
             Self::Replacements => &[Unknown::Names],
             Self::ReplacedNamespaces => &[Unknown::Namespaces],
             Self::Encrypted | Self::Template | Self::ScriptVariable | Self::Syntax if is_broken => {
@@ -147,7 +149,11 @@ impl ProblemKind {
 
     /// Whether a kustomization with this problem counts as broken.
     pub(super) fn is_fatal(self) -> bool {
-        !self.is_unsupported() && self != Self::Patch
+        !self.is_unsupported() && !self.is_of_patch()
+    }
+
+    pub(crate) const fn is_of_patch(self) -> bool {
+        matches!(self, Self::Patch | Self::UnfilledPatch)
     }
 }
 

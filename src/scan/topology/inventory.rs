@@ -12,6 +12,9 @@ const COMMON_KINDS: [&str; 8] = [
     "", "ClusterRole", "ClusterRoleBinding", "ConfigMap", "CustomResourceDefinition", "Role", "RoleBinding", "ServiceAccount",
 ];
 
+const DECISIVE_KINDS: [&str; 7] =
+    ["Certificate", "CronJob", "DaemonSet", "Deployment", "Job", "Pod", "StatefulSet"];
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Inventory {
     pub(super) objects: BTreeSet<Identity>,
@@ -79,6 +82,10 @@ impl Inventory {
         self.objects.iter().filter(|object| is_distinctive(object))
     }
 
+    pub(super) fn decisive_objects(&self) -> impl Iterator<Item = &Identity> {
+        self.objects.iter().filter(|object| is_decisive(object))
+    }
+
     pub(super) fn sources(&self) -> impl Iterator<Item = &Arc<str>> {
         self.sources.iter()
     }
@@ -89,6 +96,11 @@ impl Inventory {
             self.objects.intersection(&other.objects).filter(|object| is_distinctive(object)).count();
         4 * shared > self.distinctive_objects().count() + other.distinctive_objects().count()
     }
+}
+
+/// Whether a result can depend on which of two definitions of the object is applied last.
+pub(super) fn is_decisive([_, kind, ..]: &Identity) -> bool {
+    kind.contains("Secret") || kind.starts_with("PostgreSQL") || DECISIVE_KINDS.contains(&kind.as_str())
 }
 
 fn is_distinctive([_, kind, ..]: &Identity) -> bool {

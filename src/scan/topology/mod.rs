@@ -61,7 +61,8 @@ pub(crate) struct Outline {
 }
 
 impl Outline {
-    /// Whether `entry` deploys this root, and only to its own cluster. An object that both define does not part them then.
+    /// Whether `entry` deploys this root, and only to its own cluster. An object that both define parts them only if it is
+    /// [decisive](inventory::is_decisive).
     fn stays_with(&self, entry: &Self) -> bool {
         self.id != entry.id
             && self.routes.iter().any(|route| route.entry == entry.id)
@@ -74,8 +75,10 @@ impl Outline {
         for root in roots {
             root.inventory.objects().for_each(|object| holders.entry(object).or_default().push(root));
         }
-        holders.retain(|_, roots| match roots.as_slice() {
-            [one, other] => !one.stays_with(other) && !other.stays_with(one),
+        holders.retain(|object, roots| match roots.as_slice() {
+            [one, other] if !inventory::is_decisive(object) => {
+                !one.stays_with(other) && !other.stays_with(one)
+            }
             all => all.len() > 1,
         });
         roots.iter().map(|root| root.inventory.objects().any(|object| holders.contains_key(object))).collect()
@@ -136,6 +139,8 @@ pub(crate) struct Topology {
     roots: ByRoot<Placement>,
     alternatives: Overlaps,
     rivals: Overlaps,
+    /// The roots that define the same Secret, maker, workload or object of Covenant.
+    contenders: Overlaps,
     /// The roots that build an object from the same file, as two overlays of one base do under any prefix.
     relatives: Overlaps,
     directory: Directory,
@@ -145,11 +150,12 @@ impl Topology {
     pub(crate) fn new(outlines: &ByRoot<&Outline>) -> Self {
         let alternatives = Overlaps::new(outlines.map(|root| root.inventory.objects()));
         let rivals = Overlaps::new(outlines.map(|root| root.inventory.distinctive_objects()));
+        let contenders = Overlaps::new(outlines.map(|root| root.inventory.decisive_objects()));
         let relatives = Overlaps::new(outlines.map(|root| root.inventory.sources()));
 
         let roots = placement::place(outlines, &alternatives, &rivals);
         let directory = Directory::new(&roots);
-        Self { roots, alternatives, rivals, relatives, directory }
+        Self { roots, alternatives, rivals, contenders, relatives, directory }
     }
 
     pub(crate) fn placement(&self, root: RootId) -> &Placement {
@@ -162,9 +168,11 @@ impl Topology {
 
     pub(crate) fn relation(&self, user: RootId, other: RootId) -> Relation<'_> {
         let (own, their) = (&self.roots[user], &self.roots[other]);
+        let stay_together =
+            || (own.stays_with(other) || their.stays_with(user)) && !self.contenders.between(user, other);
         let overlap = if user == other {
             Overlap::SameRoot
-        } else if !self.alternatives.between(user, other) || own.stays_with(other) || their.stays_with(user) {
+        } else if !self.alternatives.between(user, other) || stay_together() {
             Overlap::None
         } else if self.rivals.between(user, other) {
             Overlap::Rivals

@@ -40,7 +40,11 @@ impl Topology {
 
         found.retain(|item| self.arrival(item.root(), cluster) >= least);
         if let Presence::Uncontested(differ) = presence {
-            found.retain(|item| self.is_uncontested(item.root(), cluster, differ));
+            let mut known = self.directory.uncontested.borrow_mut();
+            found.retain(|item| {
+                let answer = known.entry((item.root(), cluster.id.clone()));
+                *answer.or_insert_with(|| self.is_uncontested(item.root(), cluster, differ))
+            });
         }
         found
     }
@@ -79,6 +83,8 @@ pub(super) struct Directory {
     anywhere: Vec<RootId>,
     entry_count: usize,
     answers: RefCell<HashMap<Question, Rc<[RootId]>>>,
+    /// Each overlay of a cluster asks for the same roots.
+    uncontested: RefCell<HashMap<(RootId, ClusterId), bool>>,
 }
 
 type Question = (ClusterId, Arrival);

@@ -121,3 +121,12 @@ fn a_new_key_of_a_secret_that_is_pinned_to_a_tag_is_not_evaluated() {
     repository.folder("web", &[with_token]).folder("keys", &[whole()]);
     assert_eq!(repository.scanned(&["--base", "HEAD"]), "note ClusterUncertain");
 }
+
+#[test]
+fn a_bootstrap_does_not_hide_the_other_definition_of_a_secret() {
+    let mut files =
+        kustomized("apps", &[workload("shop", "shop"), vec![without_token()]].concat(), json!({}));
+    files.extend(kustomized("clusters", &[deploy("apps", local()), whole()], json!({})));
+
+    Repository::with_layout("two-definitions", &files).run(&["check", "."]).assert_code(1);
+}

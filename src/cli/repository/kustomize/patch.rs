@@ -9,7 +9,7 @@ use super::{Builder, Kustomization, json_patch};
 use crate::api::Message;
 use crate::cli::input::yaml::{Dialect, Node};
 use crate::cli::repository::loader::Parsed;
-use crate::cli::repository::problem::{ProblemKind, message};
+use crate::cli::repository::problem::{ProblemKind, message, reclassify};
 use crate::cli::repository::resource::Resource;
 
 const NO_PATCH: Message = Message::new("a patch needs either path or patch", "");
@@ -29,37 +29,56 @@ impl Builder<'_> {
         kustomization: &Kustomization,
         field: &str,
     ) -> Result<(), Stop> {
+        for entry in kustomization.list(field) {
+            let has_placeholder = ["${", "{{"].iter().any(|mark| entry.text_at(&["patch"]).contains(mark));
+            let earlier = has_placeholder.then(|| build.problems.clone());
+            self.apply_patch(build, kustomization, field, entry)?;
+
+            if let Some(earlier) = earlier {
+                let mut added = &build.problems - &earlier;
+                reclassify(&mut added, ProblemKind::Patch, ProblemKind::UnfilledPatch);
+                build.problems = &earlier | &added;
+            }
+        }
+        Ok(())
+    }
+
+    fn apply_patch(
+        &mut self,
+        build: &mut Build,
+        kustomization: &Kustomization,
+        field: &str,
+        entry: &Node,
+    ) -> Result<(), Stop> {
         // If this older field renames an object, kustomize forgets the former name, and so updates no reference to it.
         let remembers_names = field != "patchesJson6902";
-        for entry in kustomization.list(field) {
-            build.steps.spend(entry.weight() / 64, entry)?;
-            let Some(patch) = self.load_patch(build, &kustomization.folder, field, entry) else { continue };
+        build.steps.spend(entry.weight() / 64, entry)?;
+        let Some(patch) = self.load_patch(build, &kustomization.folder, field, entry) else { return Ok(()) };
 
-            let target = match entry.get("target").filter(|target| target.is_map()) {
-                None => None,
-                Some(written) => {
-                    let Some(target) = Target::new(written, &mut self.patterns) else {
-                        build.report(ProblemKind::Patch, written, INVALID_TARGET);
-                        continue;
-                    };
-                    Some(target)
-                }
-            };
+        let target = match entry.get("target").filter(|target| target.is_map()) {
+            None => None,
+            Some(written) => {
+                let Some(target) = Target::new(written, &mut self.patterns) else {
+                    build.report(ProblemKind::Patch, written, INVALID_TARGET);
+                    return Ok(());
+                };
+                Some(target)
+            }
+        };
 
-            let operations = patch.documents.first().map(|tree| &tree.node).filter(|node| node.is_list());
-            match (operations, target, patch.merge_patches().as_slice()) {
-                (Some(operations), Some(target), _) => {
-                    apply_json(build, operations, &target, remembers_names)?;
-                }
-                (Some(_), None, _) => build.report(ProblemKind::Patch, entry, NO_TARGET),
-                (None, Some(_), []) => {}
-                (None, Some(target), [patch]) => {
-                    apply_merge(build, patch, entry, |object| target.selects(object))?;
-                }
-                (None, Some(_), _) => build.report(ProblemKind::Patch, entry, SEVERAL_PATCHES),
-                (None, None, patches) => {
-                    patches.iter().try_for_each(|patch| apply_by_name(build, patch, entry))?;
-                }
+        let operations = patch.documents.first().map(|tree| &tree.node).filter(|node| node.is_list());
+        match (operations, target, patch.merge_patches().as_slice()) {
+            (Some(operations), Some(target), _) => {
+                apply_json(build, operations, &target, remembers_names)?;
+            }
+            (Some(_), None, _) => build.report(ProblemKind::Patch, entry, NO_TARGET),
+            (None, Some(_), []) => {}
+            (None, Some(target), [patch]) => {
+                apply_merge(build, patch, entry, |object| target.selects(object))?;
+            }
+            (None, Some(_), _) => build.report(ProblemKind::Patch, entry, SEVERAL_PATCHES),
+            (None, None, patches) => {
+                patches.iter().try_for_each(|patch| apply_by_name(build, patch, entry))?;
             }
         }
         Ok(())
