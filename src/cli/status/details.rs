@@ -9,6 +9,7 @@ use serde_json::Value;
 use super::audit::{Audit, age_or_unknown};
 use super::events::age;
 use super::related::Related;
+use crate::api::conditions::Condition;
 use crate::api::postgresql_database::effective::{EffectiveDatabase, ReclaimPolicy};
 use crate::api::postgresql_instance::{EffectiveInstance, PostgreSQLInstanceStatus};
 use crate::api::{Kind, names};
@@ -155,7 +156,8 @@ impl Details {
         let login = tenant.status.login.clone().unwrap_or_default();
         self.user =
             if login.username.is_empty() { tenant.status.login_role.clone() } else { Some(login.username) };
-        self.previous_user = login.previous_username;
+        let is_revoked = Condition::find_ended_password(&tenant.status.conditions).is_some();
+        self.previous_user = login.previous_username.filter(|_| !is_revoked);
         self.secret = tenant.delivered_secret().map(str::to_owned);
         self.has_schedule = tenant.rotation.is_some_and(|policy| policy.every.is_some());
         self.next_rotation_time = login.next_rotation_time.and_then(|time| time.parse().ok());

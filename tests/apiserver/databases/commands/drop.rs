@@ -114,7 +114,11 @@ fn drop_changes_nothing_after_bad_input_or_without_consent() {
     let before = generation();
 
     admin.run("drop pgt/kept --yes", 2, "name one Database as pgdb/NAME");
-    admin.run("drop pgdb/kept --yes", 2, &format!("if you mean that database, run: covenant {line}"));
+    admin.run(
+        "drop pgdb/kept --yes",
+        2,
+        &format!("if you mean that database, write pgdb/{database} in its place"),
+    );
     admin.run("drop pgdb/mistyped --yes", 2, "there is no PostgreSQLDatabase mistyped");
     admin.run(&line, 2, "add --yes");
     assert_eq!(admin.answer(&line, "n").code, 1);

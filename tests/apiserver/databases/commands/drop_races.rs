@@ -164,7 +164,7 @@ fn a_drop_spares_the_data_of_a_tenant_that_gets_past_the_mark() {
     setup.proxy.on_writes(1, Fault::Answer(403), |write| sets_policy(write, "Retain"));
     held.gate.open();
     let (output, _) = held.command.wait();
-    world.lab.run_command(output.split_once("To prevent that: ").unwrap().1);
+    world.lab.run_command(output.split_once("To prevent that:\n    ").unwrap().1);
     setup.assert_kept(&database);
     assert_eq!(sql_as_tenant(world, "last", "TABLE rows"), "shop");
 }
