@@ -7,6 +7,7 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::rc::Rc;
 
+use super::cluster::Way;
 use super::overlaps::intersection;
 use super::{Arrival, ByRoot, Cluster, ClusterId, Destination, InRoot, Placement, RootId, Topology};
 
@@ -39,11 +40,13 @@ impl Topology {
         };
 
         found.retain(|item| self.arrival(item.root(), cluster) >= least);
-        if let Presence::Uncontested(differ) = presence {
+        if let Presence::Uncontested(differ) = presence
+            && !found.is_empty()
+        {
             let mut known = self.directory.uncontested.borrow_mut();
+            let known = known.entry(cluster.way()).or_default();
             found.retain(|item| {
-                let answer = known.entry((item.root(), cluster.id.clone()));
-                *answer.or_insert_with(|| self.is_uncontested(item.root(), cluster, differ))
+                *known.entry(item.root()).or_insert_with(|| self.is_uncontested(item.root(), cluster, differ))
             });
         }
         found
@@ -84,7 +87,7 @@ pub(super) struct Directory {
     entry_count: usize,
     answers: RefCell<HashMap<Question, Rc<[RootId]>>>,
     /// Each overlay of a cluster asks for the same roots.
-    uncontested: RefCell<HashMap<(RootId, ClusterId), bool>>,
+    uncontested: RefCell<HashMap<Way, HashMap<RootId, bool>>>,
 }
 
 type Question = (ClusterId, Arrival);

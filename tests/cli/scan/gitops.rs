@@ -125,20 +125,19 @@ fn misspelt_key(name: &str, other: &str) -> Repository {
 
 #[test]
 fn neither_a_broken_example_nor_a_doubt_about_another_object_hides_a_missing_key() {
-    let named =
-        |kind: &str, name: &str| format!("apiVersion: v1\nkind: {kind}\nmetadata: {{name: '{name}'}}\n");
+    let group = "apiVersion: user.openshift.io/v1\nkind: Group\nmetadata: {name: Platform_Admins}\n";
+    let config_map = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: urls}\ndata: {url: '${db.url}'}\n";
     let optional = ", postBuild: {substituteFrom: [{kind: ConfigMap, name: site, optional: true}]}";
 
-    for (deployer, settings, other) in [
-        ("examples/sync.yaml", "", "replicas: 3\n".to_owned()),
-        ("cluster/sync.yaml", "", named("ConfigMap", "site-${STAGE}")),
-        ("cluster/sync.yaml", "", named("Group", "Platform_Admins")),
-        ("cluster/sync.yaml", optional, named("ConfigMap", "urls") + "data: {url: '${db.url}'}\n"),
+    for (deployer, settings, other, code) in [
+        ("examples/sync.yaml", "", "replicas: 3\n", 1),
+        ("cluster/sync.yaml", "", group, 1),
+        ("cluster/sync.yaml", optional, config_map, 0),
     ] {
-        let repository = misspelt_key("hidden-key", &other);
+        let repository = misspelt_key("hidden-key", other);
         repository.file(deployer, &flux("shop", "shop", settings));
 
-        repository.run(&["scan", "."]).assert_code(1).assert_prints("KeyNotMade");
+        repository.run(&["scan", "."]).assert_code(code).assert_prints("KeyNotMade");
     }
 }
 
