@@ -68,16 +68,22 @@ fn tenants_in_an_outage(top: &Path, count: usize) {
     let cluster = ClusterGuard::take().disposable();
     cluster.create_namespace("shop");
 
-    let report = |object: &Value, reason: &str, mut status: Value| {
-        let [kind, name, namespace] =
-            [&object["kind"], &object["metadata"]["name"], &object["metadata"]["namespace"]]
-                .map(|field| field.as_str().unwrap_or_default());
-        status["conditions"] = json!([{"type": "Ready", "status": "False", "reason": reason, "observedGeneration": 1,
-            "message": "The server does not answer.", "lastTransitionTime": "2026-01-01T00:00:00Z"}]);
+    let uid = |object: &Value| object.pointer("/metadata/uid").cloned();
+    let report = |object: &Value, reason: &str, database: Option<Value>| {
+        let [kind, name, namespace] = ["/kind", "/metadata/name", "/metadata/namespace"]
+            .map(|field| object.pointer(field).and_then(Value::as_str).unwrap_or_default());
+        let ready = json!({"type": "Ready", "status": "False", "reason": reason, "observedGeneration": 1,
+            "message": "The server does not answer.", "lastTransitionTime": "2026-01-01T00:00:00Z"});
+        let status = match database {
+            Some(uid) => {
+                json!({"conditions": [ready], "databaseRef": {"name": name, "uid": uid}, "binding": {"name": name}})
+            }
+            None => json!({"conditions": [ready]}),
+        };
         cluster.patch(kind, namespace, &format!("{name}/status"), &json!({"status": status}));
         cluster.create(&json!({"apiVersion": "v1", "kind": "Event", "type": "Warning", "reason": reason,
             "metadata": {"name": name, "namespace": if namespace.is_empty() { "default" } else { namespace }},
-            "involvedObject": {"kind": kind, "name": name, "namespace": namespace, "uid": object["metadata"]["uid"]}}));
+            "involvedObject": {"kind": kind, "name": name, "namespace": namespace, "uid": uid(object)}}));
     };
     for name in (0..count).map(|number| format!("app{number}")) {
         let metadata = json!({"name": name, "namespace": "shop"});
@@ -87,11 +93,10 @@ fn tenants_in_an_outage(top: &Path, count: usize) {
             "spec": {"databaseRef": {"name": name}}}));
         let database = cluster.create(&json!({"apiVersion": VERSION, "kind": "PostgreSQLDatabase", "metadata": {"name": name},
             "spec": {"instanceRef": {"name": "main"}, "database": name, "loginRole": name, "source": "Provision",
-                "tenantRef": {"namespace": "shop", "name": name, "uid": tenant["metadata"]["uid"]}}}));
+                "tenantRef": {"namespace": "shop", "name": name, "uid": uid(&tenant)}}}));
 
-        let bound = json!({"databaseRef": {"name": name, "uid": database["metadata"]["uid"]}, "binding": {"name": name}});
-        report(&tenant, "InstanceNotReady", bound);
-        report(&database, "ServerUnreachable", json!({}));
+        report(&tenant, "InstanceNotReady", uid(&database));
+        report(&database, "ServerUnreachable", None);
     }
 
     write(top, "kubeconfig", &std::fs::read_to_string(cluster.kubeconfig()).expect("a kubeconfig"));

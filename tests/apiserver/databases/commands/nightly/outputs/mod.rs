@@ -140,6 +140,7 @@ fn former_teams<'a>(world: &World, Users { admin, .. }: &'a Users, snapshots: &m
 
 fn outage<'a>(world: &World, Users { team, admin, .. }: &'a Users, snapshots: &mut Snapshots<'a>) {
     world.set_admin_secret("wrong", &world.server.authority);
+    world.lab.until_reason(INSTANCE, "main", "CredentialRefused");
     snapshots.check("admin-password-wrong", admin, "status pgi/main");
     world.repair_admin_secret();
     world.lab.until_reason(INSTANCE, "main", "Ready");
@@ -148,8 +149,10 @@ fn outage<'a>(world: &World, Users { team, admin, .. }: &'a Users, snapshots: &m
     world.annotate(TENANT, "mail", "revoke", "1");
     world.lab.until_reason(INSTANCE, "main", "ServerUnreachable");
     snapshots.check("server-down", admin, "status pgi/main");
+    world.until_message(TENANT, "mail", "the revocation is not done");
     snapshots.check("revocation-unfinished", team, "status pgt/mail -n sales");
 
-    world.drop_tenant("forum");
+    let database = world.drop_tenant("forum");
+    world.until_message(DATABASE, &database, "The drop is waiting");
     snapshots.check("drop-pending", admin, "status pgdb/forum");
 }
