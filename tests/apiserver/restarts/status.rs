@@ -173,7 +173,7 @@ fn the_recipe_of_a_rotation_does_not_wait_for_pods_that_are_older_than_the_contr
         app.kubectl(line.strip_prefix("kubectl ").unwrap()).success();
     }
 
-    app.assert_waits_for("PodsCurrent of");
+    app.assert_waits_for("Pods started before the Secret was written");
     let status = app.write(&json!({"stringData": {"password": "second"}}));
     assert_eq!(status["content"]["restarts"], true, "the first rotation is a change");
 }

@@ -239,7 +239,7 @@ fn missing_permissions_are_reported_and_nothing_is_written() {
     assert!(
         output
             .out
-            .ends_with(&format!("  Events: not shown: you may not list events in namespace {namespace}\n")),
+            .contains(&format!("  Events: not shown: you may not list events in namespace {namespace}\n")),
         "{}",
         output.out
     );

@@ -105,6 +105,8 @@ fn new_tenants<'a>(world: &World, Users { team, .. }: &'a Users, snapshots: &mut
 }
 
 fn passwords<'a>(world: &World, Users { team, viewer, .. }: &'a Users, snapshots: &mut Snapshots<'a>) {
+    world.lab.until_reason(TENANT, "news", "CredentialRefused");
+    world.lab.until_reason(TENANT, "polls", "DatabaseLost");
     snapshots.check("password-refused", team, "status pgt/news -n sales");
     snapshots.check("database-lost", team, "status pgt/polls -n sales");
     snapshots.check("rotation-forbidden", viewer, "rotate pgt/shop -n sales --yes");
