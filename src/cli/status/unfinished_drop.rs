@@ -35,7 +35,7 @@ pub(super) fn notes(database: &DatabaseView<'_>) -> Vec<String> {
         return Vec::new();
     }
     let [cancel, finish] = ways_on(&database.target.name, database.object);
-    let cause = "a drop was requested, but the Database was not deleted, as after an interruption. A resource \
-                 administrator must cancel or finish it";
+    let cause = "a drop was requested, and has stopped or is still running. No Tenant holds the Database. First ask whoever \
+                 requested it whether the data is to go. A resource administrator then cancels or finishes it";
     vec![format!("{cause}. {}. {cancel}", state(database.reports_closure())), finish]
 }

@@ -54,7 +54,8 @@ fn abandon_advice(database: &Database) -> String {
 pub(in super::super) fn drop_waits(cause: &str, database: &Database) -> Summary {
     let message = format!(
         "The drop is waiting; the password may still work. Database \"{}\" will be dropped for good once \
-         this is solved: {} To cancel, or if the PostgreSQL server will not come back, {}",
+         this is solved: {} To cancel, which that page does before any repair, or if the PostgreSQL server will not \
+         come back, {}",
         database.database,
         from_server(&commands::with_full_stop(cause)),
         abandon_advice(database)
