@@ -67,7 +67,7 @@ fn a_reopening_is_held_while_its_roles_have_rights_in_another_database() {
         ),
         (
             "GRANT pg_read_all_data, pg_monitor TO shop; ALTER DATABASE second OWNER TO postgres",
-            r#"as "pg_read_all_data" (predefined role)."#,
+            r#"as "pg_read_all_data" (predefined role), so"#,
         ),
     ] {
         world.sql("payroll", statements);

@@ -75,7 +75,7 @@ fn access_checked_ends_one_hold_and_keeps_the_reservation_and_the_new_password()
     world
         .run_covenant(&["reopen", &target, "--for", &recipient, "--yes"])
         .assert_code(1)
-        .assert_stderr_has(HELD);
+        .assert_stderr_has(" is held: ");
 
     lab.follow(&message(&lab.get(DATABASE, &database)), "covenant reopen");
 

@@ -10,7 +10,7 @@ use harness::world::restores::{
 use harness::world::{World, new_database};
 use serde_json::{Value, json};
 
-use super::{HELD, ask_for_shop, let_friend_in, prune};
+use super::{ask_for_shop, let_friend_in, prune};
 
 #[test]
 #[ignore = "slow"]
@@ -47,7 +47,7 @@ fn a_take_over_for_the_same_name_keeps_the_password_but_a_reopening_does_not() {
 
     world.release("shop");
     lab.create(TENANT, "shop", &claim("kept"));
-    world.run_covenant(&reopen).assert_code(1).assert_stderr_has(HELD);
+    world.run_covenant(&reopen).assert_code(1).assert_stderr_has(" is held: ");
     assert!(!world.logs_in(&login));
 }
 
