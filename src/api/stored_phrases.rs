@@ -1,4 +1,4 @@
-//! The phrases that earlier releases look for in the messages of a stored status, and that `objects::reported` converts.
+//! The phrases that earlier releases look for in the messages of a stored status, and that `rules::reported` converts.
 //!
 //! They are a stored format: a status outlives the controller that wrote it, and the CLI may be of another version.
 

@@ -63,7 +63,7 @@ pub(crate) fn qualifier(conditions: &[Condition]) -> Option<DatabaseCondition> {
     let mut types = QUALIFIERS.into_iter().map(|(type_, _)| type_);
     types
         .find(|type_| Condition::find_true(conditions, *type_).is_some_and(is_current))
-        .or(convert(conditions).qualifier)
+        .or_else(|| convert(conditions).qualifier)
 }
 
 /// Makes `wanted` the only qualifier of the Ready condition, which stays the first one.

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use super::index::{Index, Key, ObjectId};
-use super::input_secret::InputSecret;
+use super::input_secret::{InputSecret, Writer};
 use super::manifest::Manifest;
 use crate::api::Message;
 use crate::rules::text::first_of;
@@ -70,11 +70,10 @@ impl<'a> Doubts<'a> {
     fn may_be_dropped(&self, contract: ObjectId, secret: &InputSecret<'_>) -> Option<Gap> {
         let writer = secret.writers.iter().find(|it| it.maker.is_plain())?;
         let [user, maker] = [contract.root, writer.root].map(|root| &self.index.sources[root].root);
-        let schedule = Schedule::of_object(&writer.manifest.object().value);
         let may_part = maker.unknowns.has(&[Unknown::Selection, Unknown::Namespaces])
             || user.unknowns.has(&[Unknown::Namespaces]);
 
-        let (cause, remedy) = if schedule.is_some_and(|it| !it.is_installed_by(maker.installer)) {
+        let (cause, remedy) = if self.is_skipped_hook(writer) {
             ("is a hook that an installation skips", "remove the hook, or make the Secret in another way")
         } else if may_part && writer.root != contract.root {
             ("may be dropped or moved by a step that was skipped", "check the rendered manifests instead")
@@ -97,8 +96,7 @@ impl<'a> Doubts<'a> {
 
         let topology = &self.index.topology;
         let [of_sealed, of_plain] = [sealed, plain].map(|it| &self.index.sources[it.root]);
-        let schedule = Schedule::of_object(&plain.manifest.object().value);
-        let is_conflict = if schedule.is_some_and(|it| !it.is_installed_by(of_plain.root.installer)) {
+        let is_conflict = if self.is_skipped_hook(plain) {
             false
         } else if sealed.root == plain.root {
             sealed.root != Index::FILES || own.file == other.file
@@ -116,6 +114,12 @@ impl<'a> Doubts<'a> {
             is_conflict,
             ..Message { summary: summary.into(), remedy: REMOVE_MANIFEST.into() }.into()
         })
+    }
+
+    /// Whether the manifest of `writer` is a hook that the installer of its root does not apply.
+    fn is_skipped_hook(&self, writer: &Writer<'_>) -> bool {
+        let installer = self.index.sources[writer.root].root.installer;
+        Schedule::of_object(&writer.manifest.object().value).is_some_and(|it| !it.is_installed_by(installer))
     }
 
     /// The root as which the scan knows an object. The files of most loose folders are checked as one set.
