@@ -32,7 +32,10 @@ impl Related {
         let tenants: Vec<_> = of_kind(Kind::PostgreSQLTenant).map(TenantView::of).collect();
         let databases: Vec<_> = of_kind(Kind::PostgreSQLDatabase).map(DatabaseView::of).collect();
 
-        let mut related = Self::default();
+        let known = subjects.iter().filter(|(kind, ..)| *kind != Kind::SecretContract);
+        let objects =
+            known.map(|&(kind, object, _)| (Target::of(kind, object), Ok(object.clone()))).collect();
+        let mut related = Self { objects, ..Self::default() };
         related.add(server, tenants.iter().filter_map(TenantView::database_target).collect());
         related.add(server, databases.iter().filter_map(DatabaseView::holder).collect());
         let named = subjects.iter().filter(|(_, _, is_named)| *is_named);
@@ -53,8 +56,9 @@ impl Related {
         related
     }
 
-    /// Reads `targets`, which are all of one kind.
-    pub(super) fn add(&mut self, server: &Server, targets: BTreeSet<Target>) {
+    /// Reads those of `targets` that are not known yet. They are all of one kind.
+    pub(super) fn add(&mut self, server: &Server, mut targets: BTreeSet<Target>) {
+        targets.retain(|target| !self.objects.contains_key(target));
         let Some(kind) = targets.first().map(|first| first.kind) else { return };
         if targets.len() > FEW
             && let Ok(all) = server.list(kind, None)
