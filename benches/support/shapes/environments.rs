@@ -33,6 +33,7 @@ pub const SHAPES: &[Shape] = &[
     shape("shared contracts for the Secrets of overlays", 30, shared_contracts, ready),
     shape("a site of its own in each cluster", 40, site_for_each_cluster, ready),
     shape("a folder of Applications for each application and stage", 50, folder_for_each_stage, ready),
+    shape("Applications that repeat one Secret and its contract", 100, repeated_secret, |_| ready(1)),
     Shape {
         code: 1,
         ..shape("Tenants that ask for one name", 200, colliding_tenants, |count| {
@@ -111,6 +112,25 @@ fn folder_for_each_stage(top: &Path, count: usize) {
             let deployer = argo_cd(&name, &format!("apps/{name}/{stage}"), stage);
             write(top, &format!("argocd/{name}/{stage}/all.yaml"), &deployer);
         }
+    }
+}
+
+/// All go to Argo CD's own cluster, each from its own file.
+fn repeated_secret(top: &Path, count: usize) {
+    kustomization(
+        top,
+        "common",
+        "shop",
+        &(secret("pull") + &contract("pull", ", requiredKeys: [{name: password}]")),
+    );
+    for name in names("app", count) {
+        write(top, &format!("apps/{name}/all.yaml"), &user(&name, "pull"));
+        write(
+            top,
+            &format!("apps/{name}/kustomization.yaml"),
+            "namespace: shop\nresources: [all.yaml, ../../common]\n",
+        );
+        write(top, &format!("argocd/{name}.yaml"), &argo_cd(&name, &format!("apps/{name}"), "in-cluster"));
     }
 }
 

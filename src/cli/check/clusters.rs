@@ -58,12 +58,15 @@ pub(super) fn evaluate(
 struct Run<'a> {
     index: &'a Index,
     results: Results<'a>,
-    /// The views without an overlay. All roots of a cluster share one, and so its answers.
+    /// The views without an overlay. All roots of a cluster share one, because only its id decides the answers.
     shared_views: HashMap<Option<&'a ClusterId>, Rc<View<'a>>>,
 }
 
+/// A view, with the way in which one root gets to its cluster.
+type Visit<'a> = (Rc<View<'a>>, Option<&'a Cluster>);
+
 impl<'a> Run<'a> {
-    fn views(&mut self, root: RootId) -> Vec<Rc<View<'a>>> {
+    fn views(&mut self, root: RootId) -> Vec<Visit<'a>> {
         let index = self.index;
         let view = |cluster: Option<&'a Cluster>| {
             if index.sources[root].is_overlay {
@@ -72,7 +75,8 @@ impl<'a> Run<'a> {
             let shared = self.shared_views.entry(cluster.map(|it| &it.id));
             Rc::clone(shared.or_insert_with(|| Rc::new(View::new(index, cluster, None))))
         };
-        index.clusters(root).into_iter().map(view).collect()
+        let clusters = index.clusters(root);
+        clusters.iter().copied().map(view).zip(clusters.clone()).collect()
     }
 
     /// Reports what is wrong with a manifest that is not evaluated.
@@ -92,11 +96,11 @@ impl<'a> Run<'a> {
     }
 
     /// Adds the results that `evaluate` gives for the object `id` in each of `views`.
-    fn check(&mut self, views: &[Rc<View<'a>>], id: ObjectId, evaluate: &dyn Fn(&View<'a>) -> Option<Entry>) {
+    fn check(&mut self, views: &[Visit<'a>], id: ObjectId, evaluate: &dyn Fn(&View<'a>) -> Option<Entry>) {
         let mut memo = Memo { root: id.root, evaluate, recent: Vec::new() };
-        for view in views.iter().take_while(|_| !budget::is_exhausted()) {
+        for visit @ (view, cluster) in views.iter().take_while(|_| !budget::is_exhausted()) {
             let alone = memo.result_in(view);
-            let overlays = self.overlay_views(view, id, &alone.reads);
+            let overlays = self.overlay_views(visit, id, &alone.reads);
             let mut is_same_beside_overlay = false;
             for (overlay, beside) in &overlays {
                 let entry = &memo.result_in(beside).entry;
@@ -108,7 +112,7 @@ impl<'a> Run<'a> {
             }
 
             if let Some(entry) = &alone.entry
-                && (is_same_beside_overlay || !self.is_superseded(view, id.root, &alone.reads, &overlays))
+                && (is_same_beside_overlay || !self.is_superseded(*cluster, id.root, &alone.reads, &overlays))
             {
                 self.results.add(entry, id.root, id.root);
             }
@@ -119,7 +123,12 @@ impl<'a> Run<'a> {
     }
 
     /// A view for each overlay that holds one of `reads`, in each of its clusters that may be that of `view`.
-    fn overlay_views(&self, view: &View<'a>, id: ObjectId, reads: &Reads<'a>) -> Vec<(RootId, View<'a>)> {
+    fn overlay_views(
+        &self,
+        (view, own): &Visit<'a>,
+        id: ObjectId,
+        reads: &Reads<'a>,
+    ) -> Vec<(RootId, View<'a>)> {
         let index = self.index;
         let mut overlays = view.overlays_holding(reads);
         // A sample says nothing about a root that is applied. An overlay that defines the object has its own result for it.
@@ -129,23 +138,23 @@ impl<'a> Run<'a> {
 
         let mut views = Vec::new();
         for overlay in overlays {
-            let clusters = match view.cluster {
+            let clusters = match *own {
                 Some(own) if index.topology.arrival(overlay, own) == Arrival::Surely => vec![Some(own)],
                 _ => index.clusters(overlay),
             };
             let may_be_own = |other: Option<&Cluster>| {
-                view.cluster.zip(other).is_none_or(|(own, it)| it.arrival_from(own) >= Arrival::Possibly)
+                own.zip(other).is_none_or(|(own, it)| it.arrival_from(own) >= Arrival::Possibly)
             };
-            let beside = |cluster| (overlay, View::new(index, view.cluster, Some((overlay, cluster))));
+            let beside = |cluster| (overlay, View::new(index, *own, Some((overlay, cluster))));
             views.extend(clusters.into_iter().filter(|it| may_be_own(*it)).map(beside));
         }
         views
     }
 
-    /// Whether the results beside `overlays` replace that of `view`, which may only lack something that each of them has.
+    /// Whether the results beside `overlays` replace that without them, which may only lack something that each of them has.
     fn is_superseded(
         &self,
-        view: &View<'a>,
+        cluster: Option<&Cluster>,
         root: RootId,
         reads: &Reads<'a>,
         overlays: &[(RootId, View<'a>)],
@@ -155,7 +164,7 @@ impl<'a> Run<'a> {
         let is_certain =
             |cluster| roots.iter().any(|it| topology.replacement(root, cluster, *it, &roots, &[]).is_none());
         // What was read may go only to other clusters than the overlays, and be the cause of an error there.
-        overlays.iter().any(|(_, beside)| beside.includes(reads)) && view.cluster.is_none_or(is_certain)
+        overlays.iter().any(|(_, beside)| beside.includes(reads)) && cluster.is_none_or(is_certain)
     }
 }
 

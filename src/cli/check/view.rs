@@ -39,7 +39,7 @@ pub(crate) type Reads<'a> = Vec<(&'a Key, Rc<Answer>)>;
 pub(crate) struct View<'a> {
     pub(crate) index: &'a Index,
     /// `None` admits the roots of all clusters.
-    pub(crate) cluster: Option<&'a Cluster>,
+    cluster: Option<&'a Cluster>,
     overlay: Option<Overlay<'a>>,
     answers: RefCell<HashMap<&'a Key, Rc<Answer>>>,
     reads: RefCell<HashMap<&'a Key, Rc<Answer>>>,

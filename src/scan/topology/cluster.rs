@@ -64,14 +64,7 @@ pub(crate) struct Cluster {
     pub(super) peers: Rc<Vec<Rc<BTreeSet<ClusterId>>>>,
 }
 
-/// The fields of a [`Cluster`] that its id does not decide, with that id.
-pub(super) type Way = (ClusterId, BTreeSet<String>, Rc<BTreeSet<Destination>>, String);
-
 impl Cluster {
-    pub(super) fn way(&self) -> Way {
-        (self.id.clone(), self.revisions.clone(), Rc::clone(&self.siblings), self.file.clone())
-    }
-
     /// A cluster of which only the destination is known.
     pub(crate) fn at(destination: Destination) -> Self {
         Self { id: ClusterId { entry: None, destination }, ..Self::default() }

@@ -7,7 +7,6 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::rc::Rc;
 
-use super::cluster::Way;
 use super::overlaps::intersection;
 use super::{Arrival, ByRoot, Cluster, ClusterId, Destination, InRoot, Placement, RootId, Topology};
 
@@ -40,13 +39,16 @@ impl Topology {
         };
 
         found.retain(|item| self.arrival(item.root(), cluster) >= least);
-        if let Presence::Uncontested(differ) = presence
-            && !found.is_empty()
-        {
+        if let Presence::Uncontested(differ) = presence {
             let mut known = self.directory.uncontested.borrow_mut();
-            let known = known.entry(cluster.way()).or_default();
+            let known = known.entry(cluster.id.clone()).or_default();
+            let near = self.directory.near(cluster, Arrival::Possibly);
             found.retain(|item| {
-                *known.entry(item.root()).or_insert_with(|| self.is_uncontested(item.root(), cluster, differ))
+                let root = item.root();
+                let is_sure = self.arrival(root, cluster) == Arrival::Surely;
+                let file = if is_sure { cluster.file.clone() } else { String::new() };
+                let find = || self.is_uncontested(root, cluster, &near, differ);
+                *known.entry((root, is_sure, file)).or_insert_with(find)
             });
         }
         found
@@ -57,6 +59,7 @@ impl Topology {
         &self,
         root: RootId,
         cluster: &Cluster,
+        near: &[RootId],
         differ: &dyn Fn(RootId, RootId) -> bool,
     ) -> bool {
         let is_sure = |root| self.arrival(root, cluster) == Arrival::Surely;
@@ -68,8 +71,7 @@ impl Topology {
             other => other.is_known() && is_written_alike(root),
         };
 
-        let near = self.directory.near(cluster, Arrival::Possibly);
-        let others = || self.alternatives.among(root, &near).filter(|it| self.roots[*it].is_placed());
+        let others = || self.alternatives.among(root, near).filter(|it| self.roots[*it].is_placed());
         !others().any(|other| self.arrival(other, cluster) >= Arrival::Possibly)
             || is_written_alike(root) && !others().any(is_written_alike)
             || is_sure(root) && !others().any(|other| is_sure(other) && self.rivals.between(root, other))
@@ -87,10 +89,12 @@ pub(super) struct Directory {
     entry_count: usize,
     answers: RefCell<HashMap<Question, Rc<[RootId]>>>,
     /// Each overlay of a cluster asks for the same roots.
-    uncontested: RefCell<HashMap<Way, HashMap<RootId, bool>>>,
+    uncontested: RefCell<HashMap<ClusterId, HashMap<Contestant, bool>>>,
 }
 
 type Question = (ClusterId, Arrival);
+/// A root, whether it surely gets to the cluster, and if so the file of the cluster's route. Only then does that file matter.
+type Contestant = (RootId, bool, String);
 
 impl Directory {
     pub(super) fn new(roots: &ByRoot<Placement>) -> Self {
