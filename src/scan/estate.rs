@@ -8,6 +8,7 @@ use super::checks::{self, Manifest};
 use super::collect::Facts;
 use super::collect::users::{Collected, user_identity};
 use super::handling::Deployment;
+use super::makers::Upkeep;
 use super::sops::Encrypted;
 use super::{Finding, Identity, ObjectRef, Settings};
 
@@ -27,7 +28,7 @@ impl Estate {
 
     /// Adds an object to the scan. Returns whether the object can use or create Secrets.
     pub(crate) fn add(&mut self, object: &Value, reference: &ObjectRef) -> bool {
-        self.add_deployed(object, reference, None)
+        self.add_deployed(object, reference, &Upkeep::default(), None)
     }
 
     /// Like [`add`](Self::add), and also checks the way in which the object is applied.
@@ -35,9 +36,10 @@ impl Estate {
         &mut self,
         object: &Value,
         reference: &ObjectRef,
+        upkeep: &Upkeep,
         deployment: Option<Deployment<'_>>,
     ) -> bool {
-        let collected = self.facts.add(object, reference);
+        let collected = self.facts.add(object, reference, upkeep);
         if let Some(redrawn) = deployment.and_then(|it| it.redrawn) {
             self.facts.redrawn.insert(reference.clone(), redrawn.clone());
         }

@@ -38,8 +38,9 @@ impl Roots {
                 None => root.facts().rows(),
             };
             for row in &mut rows {
-                row.may_be_changed =
-                    root.unknowns.may_change_fields() || row.supplied.is_some_and(|it| it.may_be_changed);
+                row.may_be_changed = root.unknowns.may_change_fields()
+                    || root.unknowns.may_fail()
+                    || row.supplied.is_some_and(|it| it.may_be_changed);
             }
 
             let scope =

@@ -110,6 +110,8 @@ pub(crate) enum Unknown {
     /// The objects of a chart's dependency. The Secrets that it probably makes are presumed, so this matters only if one
     /// revision has the dependency and the other lacks it.
     Dependency,
+    /// Whether the deployer applies the root at all. That allows no "fine", and changes no finding.
+    Success,
 }
 
 impl Unknown {
@@ -120,7 +122,10 @@ impl Unknown {
     /// Whether this also holds for the roots that the root deploys. A step that can change a Flux Kustomization or an Argo
     /// CD Application changes what that object deploys. A step that only adds other objects does not.
     const fn is_inherited(self) -> bool {
-        matches!(self, Self::File | Self::Selection | Self::Fields | Self::Names | Self::Namespaces)
+        matches!(
+            self,
+            Self::File | Self::Selection | Self::Fields | Self::Names | Self::Namespaces | Self::Success
+        )
     }
 }
 
@@ -156,7 +161,7 @@ impl Unknowns {
 
     /// Whether any entry matters within one revision.
     pub(super) fn affect_findings(&self) -> bool {
-        self.0.iter().any(|(unknown, _)| *unknown != Unknown::Dependency)
+        self.0.iter().any(|(unknown, _)| !matches!(unknown, Unknown::Dependency | Unknown::Success))
     }
 
     /// Whether any entry is of one of these kinds.
@@ -189,6 +194,10 @@ impl Unknowns {
     /// Whether a Secret that was read may lose a key, or a reference may name another. Nothing in the root is then proven.
     pub(crate) fn may_change_fields(&self) -> bool {
         self.has(&[Unknown::Fields, Unknown::Names])
+    }
+
+    pub(crate) fn may_fail(&self) -> bool {
+        self.has(&[Unknown::Success])
     }
 
     /// Whether a Secret that the root defines may get other keys or values.

@@ -75,6 +75,8 @@ impl<'a> Doubts<'a> {
 
         let (cause, remedy) = if self.is_skipped_hook(writer) {
             ("is a hook that an installation skips", "remove the hook, or make the Secret in another way")
+        } else if maker.unknowns.may_fail() || user.unknowns.may_fail() {
+            ("or its contract is in a folder that Flux may fail to apply", "see the note on that folder")
         } else if may_part && writer.root != contract.root {
             ("may be dropped or moved by a step that was skipped", "check the rendered manifests instead")
         } else {

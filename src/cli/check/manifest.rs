@@ -131,6 +131,7 @@ impl Manifest {
         }
         if !manifest.is_unreadable && (manifest.purpose != Purpose::Other || manifest.is_skipped) {
             manifest.makers = Maker::of_object(&object.value, &reference);
+            object.upkeep.apply(&mut manifest.makers);
             manifest.issuer = as_issuer(&object.value, &reference);
         }
         // The content alone does not give these objects back.

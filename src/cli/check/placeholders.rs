@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::api::Message;
 use crate::cli::input::object::Object;
 use crate::scan::SecretName;
-use crate::scan::makers::{Maker, frozen};
+use crate::scan::makers::Maker;
 use crate::scan::unknown::{UNLISTED_KEYS, is_unknown};
 
 /// A tool that replaces placeholders in a Secret's values.
@@ -25,10 +25,9 @@ impl Filler {
             return None;
         }
 
-        let is_empty = |key: &str| {
-            ["data", "stringData"].iter().any(|map| secret.at([map, key]).is_some_and(|it| it == ""))
-        };
-        if frozen::left_to_others(&secret.value).any(is_empty) {
+        let maps = ["data", "stringData"].into_iter().filter_map(|map| secret.value.get(map)?.as_object());
+        let mut stubs = maps.clone().flatten().filter(|(_, value)| *value == "");
+        if stubs.any(|(key, _)| secret.upkeep.leaves_to_others(&secret.value, key)) {
             return Some(Self::Other);
         }
 
@@ -37,7 +36,6 @@ impl Filler {
         let is_ignored = annotation("avp.kubernetes.io/ignore").is_some_and(|value| value == "true");
         let is_filled =
             |text: &str| Self::VaultPlugin.fills(text.as_bytes()) && (has_path || text.contains("<path:"));
-        let maps = ["data", "stringData"].into_iter().filter_map(|map| secret.value.get(map)?.as_object());
         let mut values = maps.flat_map(|map| map.values()).filter_map(Value::as_str);
         (!is_ignored && values.any(is_filled)).then_some(Self::VaultPlugin)
     }

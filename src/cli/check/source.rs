@@ -6,7 +6,7 @@ use std::rc::Rc;
 use super::manifest::{Identity, Manifest, Settings};
 use super::previous::RootKey;
 use super::report::{Entry, Finding};
-use crate::cli::input::object::{Item, Object};
+use crate::cli::input::object::Item;
 use crate::cli::repository::Root;
 
 #[derive(Default)]
@@ -24,8 +24,8 @@ pub(crate) struct Source {
 impl Source {
     pub(crate) fn of_root(root: Root, key: RootKey, settings: &Settings) -> Self {
         let mut source = Self { key, ..Self::default() };
-        for (tree, flux) in root.applied_objects() {
-            source.add(Manifest::new(Object::new(tree), root.variant_of.is_some(), flux, settings));
+        for (object, flux) in root.applied_objects() {
+            source.add(Manifest::new(object, root.variant_of.is_some(), flux, settings));
         }
         Self { root, ..source }
     }

@@ -1,6 +1,6 @@
 //! The limits at which a file, or a part of it, is left unread.
 
-use super::{source, yaml};
+use super::yaml::Unreadable;
 use crate::api::Message;
 
 pub(crate) const TOO_MUCH_INPUT: Message =
@@ -12,20 +12,15 @@ const TOO_MANY_ERRORS: Message = Message::new(
     "fix the errors before this line, or leave the file out",
 );
 
-/// Whether `message` says that input was not read because of a limit, and not because it is wrong.
-pub(crate) fn is_limit(message: &Message) -> bool {
-    [source::TOO_LARGE, yaml::ALIASES, yaml::DEPTH, TOO_MANY_ERRORS].contains(message)
-}
-
 /// The number of errors in one file. A report's entry is far larger than a broken document.
 #[derive(Default)]
 pub(crate) struct Errors(pub usize);
 
 impl Errors {
     /// Counts an error, and returns what to report for it.
-    pub(crate) fn add(&mut self, message: Message) -> Message {
+    pub(crate) fn add(&mut self, error: Unreadable) -> Unreadable {
         self.0 += 1;
-        if self.are_too_many() { TOO_MANY_ERRORS } else { message }
+        if self.are_too_many() { Unreadable::limit(error.line, TOO_MANY_ERRORS) } else { error }
     }
 
     pub(crate) const fn are_too_many(&self) -> bool {

@@ -3,7 +3,8 @@
 use super::resource::Resource;
 use super::root::Root;
 use crate::cli::budget;
-use crate::cli::input::yaml::{Node, Tree};
+use crate::cli::input::object::Object;
+use crate::cli::input::yaml::Node;
 use crate::scan::{ObjectRef, steps};
 
 /// What Flux's `postBuild` does to the values of a Secret.
@@ -16,18 +17,18 @@ pub(crate) struct FluxValues {
 }
 
 impl Root {
-    /// Each object as its deployer applies it. The nodes are shared, and not copied.
-    pub(crate) fn applied_objects(&self) -> impl Iterator<Item = (Tree, FluxValues)> {
+    /// Each object as its deployer applies it.
+    pub(crate) fn applied_objects(&self) -> impl Iterator<Item = (Object, FluxValues)> {
         let fitting =
             self.resources.iter().take_while(|object| budget::make_room(object.node.weight()).is_ok());
         fitting.map(|object| {
-            let mut tree = Tree { node: object.node.clone(), repeated: object.repeated.clone() };
+            let mut node = object.node.clone();
             let mut values = FluxValues::default();
             if object.kind() == "Secret" {
                 values.is_filled = has_unknown_value(object);
-                values.emptied = self.empty_undefined_variables(object, &mut tree.node);
+                values.emptied = self.empty_undefined_variables(object, &mut node);
             }
-            (tree, values)
+            (object.to_object_with(node), values)
         })
     }
 

@@ -24,7 +24,7 @@ const OBJECT_FIELDS: [&str; 3] = ["apiVersion", "kind", "metadata"];
 pub(crate) fn read_loose(loader: &mut Loader<'_>, file: &str) -> Plain {
     let plain = read(loader, file);
     let Plain::Manifest { objects, problems } = &plain else { return plain };
-    let is_unread = |problem: &Problem| matches!(problem.kind, ProblemKind::Syntax | ProblemKind::Limit);
+    let is_unread = |problem: &Problem| matches!(problem.kind, ProblemKind::Syntax | ProblemKind::FileLimit);
     if !objects.is_empty() || !problems.iter().all(is_unread) {
         return plain;
     }

@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 
 use crate::api::Message;
-use crate::cli::input::limits::is_limit;
 use crate::cli::input::object::Place;
 use crate::cli::input::yaml::Node;
 use crate::scan::unknown::Unknown;
@@ -35,14 +34,18 @@ pub enum ProblemKind {
     Patch,
     /// Like `Patch`, for an inline patch with a placeholder, which a generator or a parent may fill in first.
     UnfilledPatch,
+    /// Flux fails here, unless something that the files do not show mends it.
+    MayFail,
     /// A file or folder does not exist.
     Missing,
     /// Kustomizations include each other.
     Cycle,
     /// A path leaves the repository.
     Outside,
-    /// A file or a build exceeds a limit on its size or work, so input is dropped.
+    /// A build exceeds a limit on its size or work, so input is dropped.
     Limit,
+    /// Like `Limit`, for a file or a document that is not read.
+    FileLimit,
     /// All manifests together exceed the limit on their size.
     TotalSize,
     /// Kustomize would reject a field of a kustomization, or an object.
@@ -70,11 +73,6 @@ pub enum ProblemKind {
 }
 
 impl ProblemKind {
-    /// The kind for input that the parser refuses with `message`.
-    pub(super) fn or_limit(self, message: &Message) -> Self {
-        if is_limit(message) { Self::Limit } else { self }
-    }
-
     /// What a problem of this kind leaves unknown about the objects of a root.
     pub(super) const fn unknown(self, is_kustomized: bool, is_broken: bool) -> &'static [Unknown] {
         match self {
@@ -88,6 +86,7 @@ impl ProblemKind {
             Self::Plugin => &[Unknown::Objects, Unknown::Fields],
             Self::Selection => &[Unknown::Objects, Unknown::Selection],
             Self::Patch | Self::UnfilledPatch => &[Unknown::Fields],
+            Self::MayFail => &[Unknown::Success],
             Self::Replacements => &[Unknown::Names],
             Self::ReplacedNamespaces => &[Unknown::Namespaces],
             Self::Encrypted | Self::Template | Self::ScriptVariable | Self::Syntax if is_broken => {
@@ -95,7 +94,13 @@ impl ProblemKind {
             }
             // In a kustomization, the file may be a patch.
             Self::Encrypted if is_kustomized => &[Unknown::File, Unknown::Fields],
-            Self::Missing | Self::Cycle | Self::Outside | Self::Limit | Self::TotalSize | Self::Invalid
+            Self::Missing
+            | Self::Cycle
+            | Self::Outside
+            | Self::Limit
+            | Self::FileLimit
+            | Self::TotalSize
+            | Self::Invalid
                 if is_broken =>
             {
                 &[Unknown::Names]
@@ -109,6 +114,7 @@ impl ProblemKind {
             | Self::Cycle
             | Self::Outside
             | Self::Limit
+            | Self::FileLimit
             | Self::TotalSize
             | Self::Invalid => &[Unknown::File],
         }
@@ -116,13 +122,15 @@ impl ProblemKind {
 
     /// Whether the step is valid, but Covenant cannot run it. The build may then lack objects that the real tools produce.
     pub(super) fn is_unsupported(self) -> bool {
-        matches!(self, Self::Remote | Self::Chart | Self::Plugin | Self::Selection | Self::Encrypted)
-            || self.is_of_replacements()
+        matches!(
+            self,
+            Self::Remote | Self::Chart | Self::Plugin | Self::Selection | Self::Encrypted | Self::MayFail
+        ) || self.is_of_replacements()
             || self.is_of_chart()
     }
 
     pub(crate) const fn is_limit(self) -> bool {
-        matches!(self, Self::Limit | Self::TotalSize)
+        matches!(self, Self::Limit | Self::FileLimit | Self::TotalSize)
     }
 
     pub(crate) const fn is_of_replacements(self) -> bool {
@@ -180,7 +188,11 @@ impl Problem {
 
     /// A limit fails the run. For a file that nothing deploys, it only means that the file cannot be read.
     pub(super) fn of_unused_file(self) -> Self {
-        if self.kind == ProblemKind::Limit { Self { kind: ProblemKind::Syntax, ..self } } else { self }
+        if matches!(self.kind, ProblemKind::Limit | ProblemKind::FileLimit) {
+            Self { kind: ProblemKind::Syntax, ..self }
+        } else {
+            self
+        }
     }
 
     /// Identifies the problem across Git revisions, in which its line may move.

@@ -42,7 +42,7 @@ use self::tenants::Tenants;
 use self::user::has_condition;
 use self::users::{Collected, Source, Users};
 use self::values::Suspicion;
-use super::makers::{Maker, Makers, Presumptions};
+use super::makers::{Maker, Makers, Presumptions, Upkeep};
 use super::redraw::Redrawn;
 use super::references::{Confidence, Mentions};
 use super::sops::Encrypted;
@@ -98,13 +98,14 @@ impl Facts {
     }
 
     /// Adds an object of the input. It replaces an earlier definition of the same object.
-    pub(crate) fn add(&mut self, object: &Value, reference: &ObjectRef) -> Collected {
+    pub(crate) fn add(&mut self, object: &Value, reference: &ObjectRef, upkeep: &Upkeep) -> Collected {
         if Kind::of(&reference.api_version, &reference.kind) == Some(Kind::SecretContract) {
             self.injection.add_contract(object, reference);
         }
 
         let mut mentions = Mentions::of_object(object, reference);
         let mut makers = Maker::with_outputs(object, reference, std::mem::take(&mut mentions.outputs));
+        upkeep.apply(&mut makers);
         if reference.is_external_secret() {
             invalid::remove_keys(&mut makers);
         }

@@ -4,13 +4,39 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
+use super::Maker;
 use crate::rules::facts::ExternalSecretFacts;
+use crate::scan::ObjectRef;
 use crate::scan::handling::{has_flux_setting, is_recreated};
 use crate::scan::pointer::value_at;
-use crate::scan::{ObjectRef, word};
 
-/// The annotation with which the scan lists, in its own copy of a Secret, the keys that a sync of Argo CD leaves as they are.
-pub(crate) const IGNORED_KEYS: &str = "covenant.internal/ignored-keys";
+/// How a Secret is kept up, as far as only its build or its deployer shows that.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Upkeep {
+    /// Whether a chart renders it empty, and nothing is going to fill it.
+    pub(crate) stays_empty: bool,
+    /// The keys that a sync of Argo CD leaves as they are.
+    pub(crate) ignored_keys: BTreeSet<String>,
+}
+
+impl Upkeep {
+    /// Completes the makers that the Secret's manifest gives.
+    pub(crate) fn apply(&self, makers: &mut [Maker]) {
+        for maker in makers {
+            if self.stays_empty && maker.is_plain() && !maker.is_filled_in && maker.listed_keys.is_empty() {
+                maker.keys.get_or_insert_default();
+            }
+            for key in &self.ignored_keys & maker.known_keys() {
+                maker.frozen_keys.entry(key).or_insert("an entry in ignoreDifferences");
+            }
+        }
+    }
+
+    /// Whether the deployer of `secret` leaves the value of `key` to others, once the Secret exists.
+    pub(crate) fn leaves_to_others(&self, secret: &Value, key: &str) -> bool {
+        self.ignored_keys.contains(key) || has_flux_setting(secret, "ssa", "IfNotPresent")
+    }
+}
 
 pub(super) fn keys(
     object: &Value,
@@ -29,19 +55,5 @@ pub(super) fn keys(
         (is_true("/immutable") && !is_recreated(object)).then_some("immutable: true")
     };
 
-    let ignored: BTreeSet<_> = ignored_keys(object).collect();
-    let setting = |key: &str| of_all.or(ignored.contains(key).then_some("an entry in ignoreDifferences"));
-    keys.iter().filter_map(|key| setting(key).map(|it| (key.clone(), it))).collect()
-}
-
-/// The keys of a Secret's manifest whose values its deployer leaves to others, once the Secret exists.
-pub(crate) fn left_to_others(secret: &Value) -> impl Iterator<Item = &str> {
-    let maps = ["data", "stringData"].into_iter().filter_map(|map| secret.get(map)?.as_object());
-    let is_written_once = has_flux_setting(secret, "ssa", "IfNotPresent");
-    let all = maps.flat_map(|map| map.keys()).filter(move |_| is_written_once);
-    all.map(String::as_str).chain(ignored_keys(secret))
-}
-
-fn ignored_keys(secret: &Value) -> impl Iterator<Item = &str> {
-    word(value_at(secret, "/metadata/annotations"), IGNORED_KEYS).into_iter().flat_map(|keys| keys.split(','))
+    keys.iter().filter_map(|key| of_all.map(|setting| (key.clone(), setting))).collect()
 }

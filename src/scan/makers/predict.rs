@@ -11,9 +11,6 @@ use crate::api::raw;
 use crate::rules::facts::{ExternalSecretFacts, SecretFacts, written_keys};
 use crate::scan::{SecretName, items_at, keys_at, word, word_at};
 
-/// The annotation with which the scan marks its own copy of a rendered Secret that nothing is going to fill.
-pub(crate) const STAYS_EMPTY: &str = "covenant.internal/stays-empty";
-
 pub(super) fn own_name(_: &Value, name: &str) -> Vec<Maker> {
     vec![named(name)]
 }
@@ -45,7 +42,7 @@ fn type_at(object: &Value, pointer: &str) -> String {
 }
 
 /// Reads a plain Secret manifest. This works for SOPS files too, because SOPS does not encrypt key names. If the Secret is
-/// empty, assume that a controller fills in unknown keys, unless it is marked with [`STAYS_EMPTY`].
+/// empty, assume that a controller fills in unknown keys.
 pub(super) fn secret(object: &Value, name: &str) -> Vec<Maker> {
     let keys: BTreeSet<_> = keys_at(object, "/data").chain(keys_at(object, "/stringData")).cloned().collect();
     let type_ = type_at(object, "/type");
@@ -57,10 +54,8 @@ pub(super) fn secret(object: &Value, name: &str) -> Vec<Maker> {
     }
     // SOPS may have encrypted the type too.
     let type_ = if type_.starts_with("ENC[") { None } else { Some(type_) };
-    let is_complete =
-        !keys.is_empty() || keys_at(object, "/metadata/annotations").any(|it| it == STAYS_EMPTY);
     vec![Maker {
-        keys: is_complete.then_some(keys),
+        keys: (!keys.is_empty()).then_some(keys),
         type_,
         is_encrypted: is_encrypted(object),
         ..named(name)

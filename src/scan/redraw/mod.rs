@@ -5,6 +5,8 @@
 
 mod likeness;
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 
 pub(crate) use self::likeness::is_same_value;
@@ -58,9 +60,9 @@ impl Updater {
     }
 
     /// The keys of a Secret that an update leaves as they are. A hook is created again instead.
-    pub(crate) fn ignored_keys<'a>(&self, secret: &'a Value) -> Vec<&'a str> {
-        let keys = keys_at(secret, "/data").chain(keys_at(secret, "/stringData")).map(String::as_str);
-        keys.filter(|key| !is_recreated(secret) && !self.overwrites(secret, key)).collect()
+    pub(crate) fn ignored_keys(&self, secret: &Value) -> BTreeSet<String> {
+        let keys = keys_at(secret, "/data").chain(keys_at(secret, "/stringData"));
+        keys.filter(|key| !is_recreated(secret) && !self.overwrites(secret, key)).cloned().collect()
     }
 
     /// Whether an update writes the rendered value of `key` over the one that the cluster's Secret has.

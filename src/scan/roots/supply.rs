@@ -101,7 +101,8 @@ impl<'a> Supply<'a> {
         let makers: Rc<[_]> =
             suppliers.iter().flat_map(|it| &it.makers).map(|it| Rc::new(Maker::clone(it))).collect();
         let decides_all_keys = makers.iter().any(|maker| maker.decides_all_keys());
-        let may_be_changed = suppliers.iter().any(|it| it.root.unknowns.may_change_objects());
+        let may_be_changed =
+            suppliers.iter().any(|it| it.root.unknowns.may_change_objects() || it.root.unknowns.may_fail());
         Self { keys: keys_of(&suppliers), suppliers, makers, decides_all_keys, may_be_changed, versions }
     }
 

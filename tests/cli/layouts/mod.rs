@@ -10,6 +10,7 @@ mod estate;
 mod guesses;
 mod loose;
 mod matrix;
+mod may_fail;
 mod property;
 mod scan;
 mod sealed;

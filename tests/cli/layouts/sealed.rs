@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::deployers::{clusters_with, local, named, to_clusters};
+use super::deployers::{at_revision, clusters_with, local, named, to_clusters};
 use super::estate::{kustomized, manifest, workload};
 use super::{CONFLICT, READY, UNKNOWN, deploy, whole, without_token};
 use crate::repository::Repository;
@@ -56,6 +56,20 @@ fn the_two_conflict_across_roots_only_in_one_cluster() {
     repository.folder("argocd", &[deploy("web", named("test")), deploy("keys", named("live"))]);
     assert_eq!(repository.scanned(&[]), "Ok");
     assert_eq!(repository.checked(&["."]), [READY]);
+}
+
+#[test]
+fn a_secret_of_another_branch_or_a_skipped_hook_is_no_sure_conflict() {
+    let repository =
+        Repository::with_folders("sealed-apart", &[("web", &web_with(&[whole()])), ("keys", &[sealed()])]);
+    repository.folder("argocd", &[deploy("web", local()), at_revision(deploy("keys", local()), "next")]);
+    assert_eq!(repository.checked(&["."]), [UNKNOWN]);
+
+    let mut skipped = whole();
+    skipped["metadata"]["annotations"] = json!({"argocd.argoproj.io/hook": "Skip"});
+    repository.folder("web", &web_with(&[skipped]));
+    repository.folder("argocd", &[deploy("web", local()), deploy("keys", local())]);
+    assert_eq!(repository.checked(&["."]), [UNKNOWN]);
 }
 
 #[test]

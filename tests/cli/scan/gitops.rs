@@ -129,15 +129,15 @@ fn neither_a_broken_example_nor_a_doubt_about_another_object_hides_a_missing_key
     let config_map = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: urls}\ndata: {url: '${db.url}'}\n";
     let optional = ", postBuild: {substituteFrom: [{kind: ConfigMap, name: site, optional: true}]}";
 
-    for (deployer, settings, other, code) in [
-        ("examples/sync.yaml", "", "replicas: 3\n", 1),
-        ("cluster/sync.yaml", "", group, 1),
-        ("cluster/sync.yaml", optional, config_map, 0),
+    for (deployer, settings, other) in [
+        ("examples/sync.yaml", "", "replicas: 3\n"),
+        ("cluster/sync.yaml", "", group),
+        ("cluster/sync.yaml", optional, config_map),
     ] {
         let repository = misspelt_key("hidden-key", other);
         repository.file(deployer, &flux("shop", "shop", settings));
 
-        repository.run(&["scan", "."]).assert_code(code).assert_prints("KeyNotMade");
+        repository.run(&["scan", "."]).assert_code(1).assert_prints("KeyNotMade");
     }
 }
 

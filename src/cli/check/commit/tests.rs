@@ -16,7 +16,7 @@ fn manifest(api_version: &str, kind: &str, spec: Value) -> Object {
     let value = json!({"apiVersion": api_version, "kind": kind, "metadata": {"name": "web"}, "spec": spec});
     let Ok(root) = yaml::documents(&value.to_string()).next().unwrap().root else { panic!("{value}") };
     let place = Place { file: "web.yaml".into(), document: 1, line: 1 };
-    Object { place, value, lines: root.lines, repeated: root.repeated }
+    Object::at_place(place, value, root.lines)
 }
 
 /// Applies `maker` for a contract that names the Secret `web` and the ExternalSecret `external`. Returns the facts of

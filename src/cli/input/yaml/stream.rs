@@ -77,8 +77,8 @@ impl Reader {
         let parser = &mut parser_of(text);
         let read =
             Composer::new(parser, text, line, self.dialect, origin.clone(), &mut self.texts).document();
-        read.unwrap_or(Err(Unreadable { line, problem: problem::SYNTAX })).or_else(|error| {
-            if error.problem == problem::DEPTH || budget::is_exhausted() {
+        read.unwrap_or(Err(Unreadable::new(line, problem::SYNTAX))).or_else(|error| {
+            if error.kind == problem::UnreadableKind::Limit || budget::is_exhausted() {
                 return Err(error);
             }
             let value = serde_json::from_str(text).map_err(|_| error)?;

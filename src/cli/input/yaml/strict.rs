@@ -17,7 +17,7 @@ pub(super) fn first_error(text: &str, first_line: u32, dialect: Dialect) -> Opti
     }
 
     let error = |offset: usize, problem| {
-        Some(Unreadable { line: first_line + line_breaks(text.get(..offset)?), problem })
+        Some(Unreadable::new(first_line + line_breaks(text.get(..offset)?), problem))
     };
 
     let mut block_columns = Vec::new();

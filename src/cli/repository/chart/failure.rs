@@ -27,7 +27,7 @@ impl Prepared<'_> {
             RenderError { cause: Cause::Other, template: None } => {
                 let mut files = self.chart.with_subcharts().into_iter().filter_map(|it| it.files.get(VALUES));
                 let is_syntax =
-                    |problem: &&Problem| matches!(problem.kind, ProblemKind::Syntax | ProblemKind::Limit);
+                    |problem: &&Problem| matches!(problem.kind, ProblemKind::Syntax | ProblemKind::FileLimit);
                 files.find_map(|file| loader.parse(file).problems.iter().find(is_syntax).cloned())?
             }
             _ => return None,

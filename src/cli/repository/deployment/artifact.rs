@@ -7,6 +7,7 @@ use std::sync::LazyLock;
 use ignore::gitignore::{Gitignore, GitignoreBuilder};
 
 use crate::api::Message;
+use crate::cli::budget;
 use crate::cli::input::object::Place;
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::files::FileKind;
@@ -32,6 +33,8 @@ const NOT_IN_GIT: Message = Message::new("Git ignores this file", "commit it, en
 pub(crate) struct Packing {
     /// Whether the source is a GitRepository. Any other is filled by a pipeline, which may add files.
     pub(crate) is_from_git: bool,
+    /// Whether the input shows a GitRepository's rules.
+    pub(crate) is_known: bool,
     /// The source's `spec.ignore`.
     pub(crate) ignore: Option<Node>,
 }
@@ -60,9 +63,10 @@ pub(super) struct Artifact<'a> {
 }
 
 impl Artifact<'_> {
-    /// Says why the artifact lacks `file`, which exists here. The links in its path must not be resolved.
+    /// Says why the artifact lacks `file`, which exists here. The links in its path must not be resolved. The kind is
+    /// `MayFail` if a source that is not in the input may keep the file.
     pub(super) fn omission(&mut self, loader: &mut Loader<'_>, file: &str) -> Option<Problem> {
-        let Packing { is_from_git, ignore } = self.packing;
+        let Packing { is_from_git, is_known, ignore } = self.packing;
         let top = loader.paths.location.source_root();
         let at_file = |loader: &Loader<'_>, message| {
             Some(Problem { kind: ProblemKind::Remote, place: loader.paths.place(file, 1), message })
@@ -78,7 +82,8 @@ impl Artifact<'_> {
         let of_source = ignore.as_ref().map_or_default(|ignore| self.rules.of_source(ignore, top));
         let folders = ancestors(file).skip(1).filter(|folder| below(folder, top).is_some());
         let of_folders: Vec<_> = folders.map(|folder| self.rules.of_folder(loader, folder)).collect();
-        for rule in [&of_source].into_iter().chain(&of_folders).flat_map(|rules| rules.iter().rev()) {
+        let rules = [&of_source].into_iter().chain(&of_folders).flat_map(|rules| rules.iter().rev());
+        for rule in rules.take_while(|_| budget::spend(1).is_ok()) {
             let found = rule.pattern.matched_path_or_any_parents(below(file, &rule.folder)?, false);
             if !found.is_none() {
                 let place = rule.place.clone();
@@ -93,7 +98,8 @@ impl Artifact<'_> {
         // In a GitRepository, one rule anywhere turns the default rules off.
         let is_ignored = DEFAULT_RULES.matched_path_or_any_parents(below(file, top)?, false).is_ignore()
             && (!is_from_git || of_source.is_empty() && !self.rules.is_any_in_a_folder(loader));
-        if is_ignored { at_file(loader, BY_DEFAULT) } else { None }
+        let kind = if *is_from_git && !is_known { ProblemKind::MayFail } else { ProblemKind::Remote };
+        is_ignored.then(|| Problem { kind, place: loader.paths.place(file, 1), message: BY_DEFAULT })
     }
 }
 

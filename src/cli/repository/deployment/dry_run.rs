@@ -35,7 +35,7 @@ pub(super) fn refusals(object: &Resource, written: &Node, common_metadata: &Node
         let text = field.text_at(&[]);
         let (kind, (flaw, remedy)) = match flaw {
             // A parent's patch or an admission webhook may give the Kustomization a `postBuild`.
-            _ if text.contains("${") && object.substitution.is_none() => (ProblemKind::Plugin, VARIABLE),
+            _ if text.contains("${") && object.substitution.is_none() => (ProblemKind::MayFail, VARIABLE),
             _ if is_unknown(text) && flaw != ENCRYPTED_NUMBER => return None,
             _ => (ProblemKind::Invalid, flaw),
         };

@@ -74,7 +74,7 @@ pub(super) fn build(
     // What a skipped step may mend only keeps the root from being evaluated.
     let may_mend = |it: &Problem| it.kind == ProblemKind::Plugin || it.kind.is_of_replacements();
     if !is_sure || build.problems.iter().any(may_mend) {
-        reclassify(&mut failures, ProblemKind::Invalid, ProblemKind::Plugin);
+        reclassify(&mut failures, ProblemKind::Invalid, ProblemKind::MayFail);
     }
     build.problems.append(&mut failures);
     output
@@ -172,13 +172,14 @@ impl Inputs<'_, '_> {
 
     /// Fails the build unless the artifact has `file`, which `entry` names.
     fn require(&mut self, file: String, entry: &Node) {
-        let Some(Problem { place, message, .. }) = self.artifact.omission(&mut self.builder.loader, &file)
+        let Some(Problem { kind, place, message }) = self.artifact.omission(&mut self.builder.loader, &file)
         else {
             return;
         };
         let summary =
             format!("Flux does not get the file on this line ({}: {})", place.file, message.summary);
-        self.found.build.report(ProblemKind::Missing, entry, Message { summary: summary.into(), ..message });
+        let kind = if kind == ProblemKind::MayFail { kind } else { ProblemKind::Missing };
+        self.found.build.report(kind, entry, Message { summary: summary.into(), ..message });
         self.builder.loader.paths.missing.insert(Place::of(entry), file);
     }
 

@@ -48,9 +48,9 @@ struct Evidence {
 
 #[derive(Default)]
 pub(crate) struct Origins {
-    /// The URLs and `ignore` fields of the GitRepositories with each name. Clusters often use the same name.
+    /// The URLs and specs of the GitRepositories with each name. Clusters often use the same name.
     urls: HashMap<String, BTreeSet<Option<String>>>,
-    ignores: HashMap<String, Option<Node>>,
+    packings: HashMap<String, Option<Node>>,
     /// The tag, range of tags or commit of the GitRepositories with each name. `None` unless all have the same.
     pins: HashMap<String, Option<String>>,
     evidence: HashMap<Origin, Evidence>,
@@ -78,9 +78,8 @@ impl Origins {
             *known = None;
         }
 
-        let ignore = spec.get("ignore").cloned();
-        let known = self.ignores.entry(name.to_owned()).or_insert_with(|| ignore.clone());
-        if *known != ignore {
+        let known = self.packings.entry(name.to_owned()).or_insert_with(|| Some(spec.clone()));
+        if known.as_ref().is_some_and(|known| known.get("ignore") != spec.get("ignore")) {
             *known = None;
         }
     }
@@ -104,12 +103,12 @@ impl Origins {
         }
     }
 
-    /// Returns the `spec.ignore` of the GitRepository that a `sourceRef` refers to, if all with that name agree on it.
-    pub(crate) fn ignore_of(&self, reference: &Node) -> Option<Node> {
+    /// Returns the `spec` of the GitRepository that a `sourceRef` refers to, if all with that name agree on its `ignore`.
+    pub(crate) fn packing_of(&self, reference: &Node) -> Option<&Node> {
         if reference.text_at(&["kind"]) != "GitRepository" {
             return None;
         }
-        self.ignores.get(reference.text_at(&["name"]))?.clone()
+        self.packings.get(reference.text_at(&["name"]))?.as_ref()
     }
 
     /// Returns the tag or commit of the GitRepository that a `sourceRef` refers to, if all with that name agree on it.

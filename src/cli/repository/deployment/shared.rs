@@ -41,7 +41,12 @@ fn key(Source { folder, method, .. }: &Source) -> String {
     match method {
         Method::Flux(Flux { edits, packing, .. }) => {
             let ignore = packing.ignore.as_ref().map(written);
-            format!("{folder:?} flux {:?} {} {ignore:?}", fields(edits), packing.is_from_git)
+            format!(
+                "{folder:?} flux {:?} {} {} {ignore:?}",
+                fields(edits),
+                packing.is_from_git,
+                packing.is_known
+            )
         }
         Method::Kustomize { edits } => format!("{folder:?} kustomize {:?}", fields(edits)),
         Method::Directory(directory) => format!("{folder:?} directory {}", directory.key),

@@ -151,7 +151,7 @@ impl Variables {
 
         // If the unread sources are missing or empty, Flux substitutes nothing.
         if self.values.is_empty() && !self.is_complete() {
-            reclassify(&mut walk.failures, ProblemKind::Invalid, ProblemKind::Plugin);
+            reclassify(&mut walk.failures, ProblemKind::Invalid, ProblemKind::MayFail);
         }
         walk.failures
     }

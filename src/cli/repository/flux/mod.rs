@@ -121,6 +121,7 @@ fn read_kustomization(reader: &mut Reader<'_, '_>, object: &Resource, settings: 
 
     let source = settings.get("sourceRef");
     let kind = source.or(object.node.field(&["spec", "sync"])).map_or_default(|it| it.text_at(&["kind"]));
+    let packing = source.and_then(|reference| reader.origins.packing_of(reference)).cloned();
     let method = Method::Flux(Flux {
         edits: reader.edits(settings, &EDITS, &folder),
         variables: settings.get("postBuild").and_then(|post_build| {
@@ -128,7 +129,8 @@ fn read_kustomization(reader: &mut Reader<'_, '_>, object: &Resource, settings: 
         }),
         packing: Packing {
             is_from_git: kind == "GitRepository",
-            ignore: source.and_then(|reference| reader.origins.ignore_of(reference)),
+            is_known: packing.is_some(),
+            ignore: packing.and_then(|spec| spec.get("ignore").cloned()),
         },
     });
 

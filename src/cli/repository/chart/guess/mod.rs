@@ -27,7 +27,6 @@ use crate::cli::helm::Cause;
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::loader::Loader;
 use crate::cli::repository::problem::{Problem, ProblemKind, message};
-use crate::scan::makers::STAYS_EMPTY;
 use crate::scan::unknown::UNLISTED_KEYS;
 
 /// The guess that may have made a render fail. `place` is the file and line that Helm names.
@@ -69,12 +68,13 @@ pub(crate) fn behind_failure(
 }
 
 /// Marks the keys that a guess can change in `objects`, which are grouped by their template. Returns a problem for each
-/// template in which a guess reaches a Secret. Also marks the Secrets that stay empty, with [`STAYS_EMPTY`].
+/// template in which a guess reaches a Secret. Adds the Secrets that nothing is going to fill to `stay_empty`.
 pub(crate) fn mark_unknown(
     loader: &Loader<'_>,
     chart: &Chart,
     inputs: &Inputs<'_>,
     objects: &mut BTreeMap<String, Vec<Node>>,
+    stay_empty: &mut Vec<Node>,
 ) -> Vec<Problem> {
     let mut problems = mark_packaged_secrets(loader, chart, inputs, objects);
     let sources = LazyCell::new(|| Sources::read(loader, chart, inputs.values));
@@ -89,12 +89,11 @@ pub(crate) fn mark_unknown(
             let rendered = objects.get_mut(file).map_or_default(Vec::as_mut_slice);
             if tracer.trace(file, 0).first_guess().is_none() {
                 // The deployer renders the same. So a Secret stays empty if only `lookup` would fill it.
-                for secret in rendered.iter_mut().filter(|object| is_empty_secret(object)) {
+                for secret in rendered.iter().filter(|object| is_empty_secret(object)) {
                     let inputs = Inputs { empty_secret: Some(secret.clone()), ..inputs.clone() };
                     let mut tracer = Tracer::new(&inputs, &templates, &chart.folder, &scope);
                     if Fields::of(&tracer.trace_with_calls(file)).guess_fills_secret() {
-                        let mark = ["metadata", "annotations", STAYS_EMPTY];
-                        *secret = secret.with_field(&mark, secret.with_text(""));
+                        stay_empty.push(secret.clone());
                     }
                 }
                 continue;
