@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use serde_json::Value;
 
-use super::report::{Finding, Part};
+use super::report::Finding;
 use super::schema_hints;
 use crate::api::Kind;
 use crate::cli::input::object::Object;
@@ -35,17 +35,12 @@ pub(crate) fn finding(kind: Kind, finding: &rules::finding::Finding, object: &Ob
         if finding.rule == RuleId::DatabasePolicyDelete { Severity::Note } else { finding.severity };
 
     Finding {
-        other_end: None,
-        changed_at: None,
-        severity,
-        reason: finding.fault.cause(),
         field: Some(field),
-        key: None,
         message: finding.body(),
         rule: Some(finding.rule.identifier(kind)),
         place: Some(finding.field.identity()),
-        parts: vec![Part::at(&place, &problem, &finding.detail.remedy)],
         hint: hint(kind, finding, &path, object.at(&path)),
+        ..Finding::new(severity, finding.fault.cause(), &problem, &finding.detail.remedy).in_place(&place)
     }
 }
 

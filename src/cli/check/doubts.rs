@@ -5,11 +5,10 @@ use std::sync::Arc;
 
 use super::index::{Index, Key, ObjectId};
 use super::input_secret::{InputSecret, Writer};
-use super::manifest::Manifest;
 use crate::api::Message;
 use crate::rules::text::first_of;
 use crate::scan::collect::order::Schedule;
-use crate::scan::makers::{Maker, REMOVE_MANIFEST, Reach, Role, blocked_sealed_secret};
+use crate::scan::makers::{Maker, REMOVE_MANIFEST, blocked_sealed_secret};
 use crate::scan::topology::{Arrival, Cause, Cluster, Demand, Overlap, Presence, RootId};
 use crate::scan::unknown::Unknown;
 use crate::scan::{Declarations, SecretName};
@@ -131,9 +130,7 @@ impl<'a> Doubts<'a> {
     }
 
     fn add(&mut self, secret: &'a SecretName, contracts: &[ObjectId], is_declared: bool) {
-        let Some((_, writers)) = self.index.holders(&Key::Makers(secret.clone())) else { return };
-        let creators = writers.iter().filter(|id| creates(self.index.manifest(**id), secret));
-        let creators: BTreeSet<_> = creators.map(|id| self.home(*id)).collect();
+        let creators: BTreeSet<_> = self.index.creators(secret).into_iter().map(|id| self.home(id)).collect();
         let users: BTreeSet<_> = contracts.iter().map(|id| self.home(*id)).collect();
 
         let users = Vec::from_iter(&users - &creators);
@@ -201,12 +198,4 @@ impl<'a> Doubts<'a> {
         });
         makers
     }
-}
-
-/// Whether `manifest` creates `secret` in its own namespace, and does not only merge keys into it.
-pub(super) fn creates(manifest: &Manifest, secret: &SecretName) -> bool {
-    manifest
-        .makers
-        .iter()
-        .any(|it| it.reach == Reach::Namespace && it.role != Role::Merges && it.target() == *secret)
 }

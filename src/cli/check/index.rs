@@ -14,7 +14,7 @@ use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
 use crate::cli::input::yaml::Node;
 use crate::rules::world::{self, Objects, World as _};
-use crate::scan::makers::Reach;
+use crate::scan::makers::{Maker, Reach, Role};
 use crate::scan::topology::{ByRoot, Cluster, InRoot, RootId, Topology};
 use crate::scan::{SecretName, without_hash};
 
@@ -211,6 +211,14 @@ impl Index {
     pub(crate) fn definitions(&self, id: ObjectId) -> &[ObjectId] {
         let key = Key::Object(self.manifest(id).identity.clone());
         self.holders(&key).map_or_default(|(_, holders)| holders)
+    }
+
+    /// The objects of all roots that create `secret` in their own namespace, and do not only merge keys into it.
+    pub(crate) fn creators(&self, secret: &SecretName) -> Vec<ObjectId> {
+        let creates =
+            |it: &Maker| it.reach == Reach::Namespace && it.role != Role::Merges && it.target() == *secret;
+        let Some(writers) = self.holders.get(&Key::Makers(secret.clone())) else { return Vec::new() };
+        writers.iter().copied().filter(|id| self.manifest(*id).makers.iter().any(creates)).collect()
     }
 
     /// The last definition of each object that is in no overlay. That is what the cluster of `--server` gets.

@@ -30,7 +30,7 @@ use crate::format::is_dns_label;
 use crate::rules::facts::{ContractFacts, Doubt, Lookup, Prediction, SecretFacts};
 use crate::scan::ObjectRef;
 use crate::scan::collect::definitions::changes_maker;
-use crate::scan::makers::{Maker, Makers, Role, has_row, plural};
+use crate::scan::makers::{Maker, Makers, Role, any_creates, has_row, plural};
 use crate::scan::unknown::is_unknown;
 
 /// What applying a maker does to its Secret.
@@ -213,16 +213,20 @@ impl Commit {
         namespace: &str,
         secret: &SecretFacts,
     ) {
-        let is_of_kind = |maker: &Maker, kind| maker.object.kind == kind;
-        if !prediction.is_encrypted {
-            prediction.keys.extend(self.foreign_keys(makers, namespace, secret));
-        } else if frozen::is_annotated(secret, PATCH_ANNOTATION)
-            && makers.iter().any(|maker| is_of_kind(maker, "SealedSecret"))
+        let is_of_certificate = makers.iter().all(|maker| maker.object.kind == "Certificate");
+        if is_of_certificate && !prediction.is_encrypted {
+            // cert-manager keeps the keys that others have added to the Secret.
+            let before = self.before.of_secret(namespace, &secret.name);
+            let own: BTreeSet<&String> =
+                before.iter().filter_map(|maker| maker.keys.as_ref()).flatten().collect();
+            prediction.keys.extend(secret.data.keys().filter(|key| !own.contains(key)).cloned());
+        } else if prediction.is_encrypted
+            && frozen::is_annotated(secret, PATCH_ANNOTATION)
+            && makers.iter().any(|maker| maker.object.kind == "SealedSecret")
         {
             prediction.keys.extend(secret.data.keys().cloned());
         }
-        if !secret.data.contains_key("ca.crt") && makers.iter().all(|maker| is_of_kind(maker, "Certificate"))
-        {
+        if is_of_certificate && !secret.data.contains_key("ca.crt") {
             prediction.doubt.get_or_insert(Doubt::MayLackCa);
         }
     }
@@ -237,7 +241,7 @@ impl Commit {
     ) -> Fate {
         let has_effect = |effect| makers.iter().any(|maker| self.effect(maker) == effect);
         // A maker that only merges its keys into a Secret cannot create that Secret.
-        let has_creator = makers.iter().any(|maker| maker.role != Role::Merges);
+        let has_creator = any_creates(makers);
 
         if let Lookup::Found(secret) = stored {
             if let Some(owner) = self.renamed_owner(namespace, secret) {
@@ -336,17 +340,6 @@ impl Commit {
                 && compared.secret.as_ref().is_some_and(|name| *name != secret.name && !is_unknown(name))
         })?;
         Some(object)
-    }
-
-    /// The keys that others have added to the Secret of a Certificate. cert-manager keeps them.
-    fn foreign_keys(&self, makers: &[&Maker], namespace: &str, secret: &SecretFacts) -> Vec<String> {
-        if makers.iter().any(|maker| maker.object.kind != "Certificate") {
-            return Vec::new();
-        }
-        let before = self.before.of_secret(namespace, &secret.name);
-        let own: BTreeSet<&String> =
-            before.iter().filter_map(|maker| maker.keys.as_ref()).flatten().collect();
-        secret.data.keys().filter(|key| !own.contains(key)).cloned().collect()
     }
 }
 

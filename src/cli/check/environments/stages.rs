@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, HashMap};
 
 use crate::api::Kind;
-use crate::cli::check::doubts::creates;
 use crate::cli::check::index::{Index, Key};
 use crate::cli::check::source::Source;
 use crate::cli::input::object::{Object, Place};
@@ -73,10 +72,8 @@ pub(super) fn makers_of_different_clusters(index: &Index) -> Vec<RootId> {
     for (key, contracts) in index.keys() {
         if let Key::Contracts(secret) = key
             && contracts.iter().any(|id| is_selected(id.root))
-            && let Some((_, writers)) = index.holders(&Key::Makers(secret.clone()))
         {
-            let creators =
-                writers.iter().filter(|id| id.root != Index::FILES && creates(index.manifest(**id), secret));
+            let creators = index.creators(secret).into_iter().filter(|id| id.root != Index::FILES);
             let roots: Vec<_> = creators.map(|id| id.root).collect();
             if roots.iter().any(|root| roots.iter().any(|other| are_apart(topology, *root, *other))) {
                 found.extend(roots);
