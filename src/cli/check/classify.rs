@@ -119,7 +119,7 @@ pub(crate) fn misspelled_fact(object: &Object) -> Option<Finding> {
     Some(Finding::unreadable_at(&object.place_of([field]), &problem, &remedy))
 }
 
-pub(super) fn is_fact(api_version: &str, kind: &str) -> bool {
+fn is_fact(api_version: &str, kind: &str) -> bool {
     FACTS.iter().any(|(of_version, of_kind)| kind == *of_kind && is_of(api_version, of_version))
 }
 

@@ -6,7 +6,7 @@
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
 
-use super::subtrees::{Subtrees, common_folder};
+use super::subtrees::{common_folder, subtrees};
 use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
 use crate::cli::check::manifest::Identity;
@@ -79,10 +79,10 @@ impl Separate {
             .zip(definitions)
             .filter_map(|(it, keys)| Some((Path::new(&it.root.folder).canonicalize().ok()?, it, keys)))
             .collect();
-        let subtrees = Subtrees::new(folders.iter().map(|(path, _, keys)| (path.as_path(), *keys)));
+        let all = folders.iter().map(|(path, _, keys)| (path.as_path(), *keys));
 
         let undeployed = folders.iter().filter(|(_, it, _)| it.root.may_be_sample());
-        for group in subtrees.group(undeployed.map(|(path, it, keys)| (path.as_path(), (*it, *keys)))) {
+        for group in subtrees(all, undeployed.map(|(path, it, keys)| (path.as_path(), (*it, *keys)))) {
             let Some(((path, (first, _)), others)) = group.split_first() else { continue };
             if others.is_empty() || group.iter().all(|(_, (_, keys))| keys.is_empty()) {
                 continue;

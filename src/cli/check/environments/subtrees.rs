@@ -5,33 +5,28 @@ use std::path::{Component, Path, PathBuf};
 
 use crate::cli::check::manifest::Identity;
 
-/// The folders that have two definitions of one object in or below them.
-pub(super) struct Subtrees<'a>(HashSet<&'a Path>);
-
-impl<'a> Subtrees<'a> {
-    /// `folders` are absolute paths, each with what it defines.
-    pub(super) fn new(folders: impl Iterator<Item = (&'a Path, &'a HashSet<Identity>)>) -> Self {
-        let mut definitions = HashSet::new();
-        let mut divided = HashSet::new();
-        for (folder, keys) in folders {
-            for key in keys {
-                let first_with_both = folder.ancestors().find(|it| !definitions.insert((*it, key)));
-                divided.extend(first_with_both.into_iter().flat_map(Path::ancestors));
-            }
+/// Groups the `members` of each subtree. `folders` are absolute paths, each with what it defines.
+pub(super) fn subtrees<'a, T>(
+    folders: impl Iterator<Item = (&'a Path, &'a HashSet<Identity>)>,
+    members: impl Iterator<Item = (&'a Path, T)>,
+) -> Vec<Vec<(&'a Path, T)>> {
+    let mut definitions = HashSet::new();
+    // The folders that have two definitions of one object in or below them. Such a folder is in no group.
+    let mut divided = HashSet::<&Path>::new();
+    for (folder, keys) in folders {
+        for key in keys {
+            let first_with_both = folder.ancestors().find(|it| !definitions.insert((*it, key)));
+            divided.extend(first_with_both.into_iter().flat_map(Path::ancestors));
         }
-        Self(divided)
     }
 
-    /// Groups the `folders` of each subtree. A folder that is divided itself is in no group.
-    pub(super) fn group<T>(&self, folders: impl Iterator<Item = (&'a Path, T)>) -> Vec<Vec<(&'a Path, T)>> {
-        let mut groups = HashMap::<_, Vec<_>>::new();
-        for (folder, item) in folders {
-            if let Some(top) = folder.ancestors().take_while(|it| !self.0.contains(it)).last() {
-                groups.entry(top).or_default().push((folder, item));
-            }
+    let mut groups = HashMap::<_, Vec<_>>::new();
+    for (folder, item) in members {
+        if let Some(top) = folder.ancestors().take_while(|it| !divided.contains(it)).last() {
+            groups.entry(top).or_default().push((folder, item));
         }
-        groups.into_values().collect()
     }
+    groups.into_values().collect()
 }
 
 /// Names the nearest folder that holds `first` and all `others`. `written` is how the user would write `first`.
