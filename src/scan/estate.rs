@@ -23,7 +23,7 @@ pub(crate) struct Estate {
 impl Estate {
     /// Creates an `Estate`, the collection of a scan's objects, with nothing in it yet.
     pub(crate) fn new(settings: Settings) -> Self {
-        Self { facts: Facts::new(settings), object_findings: BTreeMap::new() }
+        Self { facts: Facts { settings, ..Facts::default() }, object_findings: BTreeMap::new() }
     }
 
     /// Adds an object to the scan. Returns whether the object can use or create Secrets.

@@ -166,7 +166,19 @@ fn items_at<'a>(value: &'a Value, pointer: &str) -> impl Iterator<Item = &'a Val
     pointer::value_at(value, pointer).and_then(Value::as_array).into_iter().flatten()
 }
 
+/// The entries of the map at a JSON pointer.
+fn entries_at<'a>(
+    value: &'a Value,
+    pointer: &str,
+) -> impl Iterator<Item = (&'a String, &'a Value)> + use<'a> {
+    pointer::value_at(value, pointer).and_then(Value::as_object).into_iter().flatten()
+}
+
 /// The keys of the map at a JSON pointer.
 fn keys_at<'a>(value: &'a Value, pointer: &str) -> impl Iterator<Item = &'a String> + use<'a> {
-    pointer::value_at(value, pointer).and_then(Value::as_object).into_iter().flat_map(serde_json::Map::keys)
+    entries_at(value, pointer).map(|(key, _)| key)
+}
+
+fn is_true(value: &Value, pointer: &str) -> bool {
+    pointer::value_at(value, pointer) == Some(&Value::Bool(true))
 }

@@ -26,6 +26,11 @@ pub(crate) fn step(name: &str) -> String {
     format!("/{}", name.replace('~', "~0").replace('/', "~1"))
 }
 
+/// Where an object of this kind has its pod spec.
+pub(super) fn pod_spec<'a>(object: &'a Value, kind: &str) -> Option<&'a Value> {
+    WorkloadFacts::pod_spec_path(kind).iter().try_fold(object, Value::get)
+}
+
 /// The items of a list in a pod spec, or in each of its containers, that are `wanted`. Each comes after its pointer.
 pub(super) fn find_in_pod<'a, T>(
     object: &'a Value,
@@ -34,7 +39,7 @@ pub(super) fn find_in_pod<'a, T>(
     wanted: impl Fn(&'a Value) -> Option<T>,
 ) -> Vec<(String, T)> {
     let path = WorkloadFacts::pod_spec_path(kind);
-    let spec = path.iter().try_fold(object, |parent, name| parent.get(name));
+    let spec = pod_spec(object, kind);
     let items = |parent| raw::items(parent, list).filter_map(|item| Some((item.index, wanted(item.value)?)));
     let pointer = |below: String| format!("/{}/{below}", path.join("/"));
     let mut found: Vec<_> = items(spec).map(|(index, it)| (pointer(format!("{list}/{index}")), it)).collect();

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::pointer::{find_strings, value_at};
-use super::{ObjectRef, items_at, keys_at, word_at};
+use super::{ObjectRef, entries_at, items_at, keys_at, word_at};
 use crate::api::Message;
 use crate::rules::facts::produced_keys;
 
@@ -57,9 +57,8 @@ pub(super) fn unknown_fields(external_secret: &Value) -> Vec<(&str, &str)> {
     }
     let fetched = fetched(external_secret);
     let mut unknown = Vec::new();
-    for key in keys_at(external_secret, TEMPLATE) {
-        let text = value_at(external_secret, TEMPLATE).and_then(|data| data.get(key)?.as_str());
-        let fields = fields(text.unwrap_or_default());
+    for (key, text) in entries_at(external_secret, TEMPLATE) {
+        let fields = fields(text.as_str().unwrap_or_default());
         unknown.extend(fields.difference(&fetched).map(|field| (key.as_str(), *field)));
     }
     unknown
@@ -68,7 +67,7 @@ pub(super) fn unknown_fields(external_secret: &Value) -> Vec<(&str, &str)> {
 /// Finds the fields with a hyphen, as in `{{ .api-key }}`, which Go cannot parse. Returns (template key, field) pairs.
 pub(super) fn hyphenated_fields(external_secret: &Value) -> Vec<(&str, &str)> {
     let mut found = Vec::new();
-    for (key, text) in value_at(external_secret, TEMPLATE).and_then(Value::as_object).into_iter().flatten() {
+    for (key, text) in entries_at(external_secret, TEMPLATE) {
         let mut fields = BTreeSet::new();
         let mut rest = text.as_str().unwrap_or_default();
         while let Some((_, action)) = rest.split_once("{{") {
@@ -85,7 +84,7 @@ pub(super) fn hyphenated_fields(external_secret: &Value) -> Vec<(&str, &str)> {
 /// Returns (template key, field) pairs.
 pub(super) fn undotted_fields(external_secret: &Value) -> BTreeSet<(&str, &str)> {
     let mut found = BTreeSet::new();
-    for (key, text) in value_at(external_secret, TEMPLATE).and_then(Value::as_object).into_iter().flatten() {
+    for (key, text) in entries_at(external_secret, TEMPLATE) {
         let mut rest = text.as_str().unwrap_or_default();
         while let Some((_, action)) = rest.split_once("{{") {
             let word = action.split(['}', '|']).next().unwrap_or_default().trim_matches('-').trim();

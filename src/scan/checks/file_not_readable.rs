@@ -8,10 +8,10 @@ use serde_json::Value;
 use super::Manifest;
 use crate::format::is_dns_subdomain;
 use crate::go::quote::quote_bounded;
-use crate::rules::facts::WorkloadFacts;
 use crate::rules::secret_contract::state::unreadable_volume;
 use crate::scan::collect::mounts::Mounts;
 use crate::scan::collect::paths::containers;
+use crate::scan::pointer::pod_spec;
 use crate::scan::{Finding, ScanReason, SecretName};
 
 pub(super) fn check(&Manifest { object, reference, collected, .. }: &Manifest<'_>) -> Vec<Finding> {
@@ -21,7 +21,7 @@ pub(super) fn check(&Manifest { object, reference, collected, .. }: &Manifest<'_
     let secrets: BTreeSet<_> =
         with_mode.map(|source| &source.name).filter(|name| is_dns_subdomain(name)).collect();
 
-    let spec = WorkloadFacts::pod_spec_path(&reference.kind).iter().try_fold(object, Value::get);
+    let spec = pod_spec(object, &reference.kind);
     // If the manifest leaves the user open, a platform such as OpenShift assigns one, and an fsGroup with it.
     let states_user =
         |parent: &Value| parent.pointer("/securityContext/runAsUser").is_some_and(Value::is_number);

@@ -10,9 +10,9 @@ use super::Manifest;
 use crate::format::is_dns_subdomain;
 use crate::go::quote::quote_bounded;
 use crate::rules::plausibility::{decode_base64, is_sops_ciphertext};
-use crate::scan::pointer::{step, value_at};
+use crate::scan::pointer::step;
 use crate::scan::sops::{SEALED_VALUES, sealed_for};
-use crate::scan::{Finding, ObjectRef, ScanReason, redact, word_at};
+use crate::scan::{Finding, ObjectRef, ScanReason, entries_at, redact, word_at};
 
 pub(super) fn check(manifest: &Manifest<'_>) -> Vec<Finding> {
     if manifest.reference.kind != "SealedSecret" || manifest.facts.settings.is_cluster {
@@ -38,8 +38,7 @@ fn sealed_for_other(object: &Value, reference: &ObjectRef) -> Option<Finding> {
     let summary = format!(
         "{reference} {mismatch}. If it was sealed for the name and namespace in the template, it cannot be decrypted"
     );
-    let finding = Finding::warning(ScanReason::SealedForOtherNamespace, reference, summary, &remedy);
-    Some(finding)
+    Some(Finding::warning(ScanReason::SealedForOtherNamespace, reference, summary, &remedy))
 }
 
 /// Returns the quoted values of a field in the object's metadata and in the template's, if they differ. An invalid name does
@@ -62,7 +61,7 @@ pub(super) fn unsealed_values(manifest: &Manifest<'_>) -> Vec<Finding> {
     let Some(secret) = manifest.secret() else { return Vec::new() };
 
     let mut findings = Vec::new();
-    for (key, value) in value_at(object, SEALED_VALUES).and_then(Value::as_object).into_iter().flatten() {
+    for (key, value) in entries_at(object, SEALED_VALUES) {
         let Some(text) = value.as_str() else { continue };
         if is_replaced_later(text) || may_be_ciphertext(text) {
             continue;

@@ -9,7 +9,7 @@ use crate::rules::facts::ExternalSecretFacts;
 use crate::rules::plausibility::is_sops_ciphertext;
 use crate::scan::makers::{Maker, Makers, has_row};
 use crate::scan::pointer::value_at;
-use crate::scan::{Identity, ObjectRef, SecretName, items_at, template, word_at};
+use crate::scan::{Identity, ObjectRef, SecretName, is_true, items_at, template, word_at};
 
 #[derive(Debug, Default)]
 pub(crate) struct Definitions {
@@ -97,25 +97,16 @@ impl Definitions {
         }
     }
 
-    /// Records the keys that the template of an ExternalSecret omits. Does nothing for other objects.
-    pub(super) fn add_template(&mut self, object: &Value, reference: &ObjectRef, makers: &Makers) {
-        if reference.is_external_secret()
-            && template::has_template(object)
+    /// Records whether an ExternalSecret keeps generating new passwords, and the keys that its template omits.
+    pub(super) fn add_external_secret(&mut self, object: &Value, reference: &ObjectRef, makers: &Makers) {
+        self.password_generators.extend(regeneration(object).map(|when| (reference.id, when)));
+        if template::has_template(object)
             && let Some(maker) = makers.of_object(reference).first()
         {
             let replaced = template::replaced_keys(object, &maker.secret);
             if !replaced.is_empty() {
                 self.replaced_keys.insert(reference.id, replaced);
             }
-        }
-    }
-
-    /// Records an ExternalSecret that keeps generating new passwords. Does nothing for other objects.
-    pub(super) fn add_generator(&mut self, object: &Value, reference: &ObjectRef) {
-        if reference.is_external_secret()
-            && let Some(regeneration) = regeneration(object)
-        {
-            self.password_generators.insert(reference.id, regeneration);
         }
     }
 
@@ -161,14 +152,10 @@ pub(crate) fn changes_maker(manifest: &Value, stored: &Value) -> bool {
         || keys(manifest) != keys(stored)
 }
 
-fn is_immutable(external_secret: &Value) -> bool {
-    value_at(external_secret, "/spec/target/immutable") == Some(&Value::Bool(true))
-}
-
 /// When an ExternalSecret replaces its password. `None` if it has no `Password` generator, or writes its Secret only once.
 fn regeneration(object: &Value) -> Option<Regeneration> {
     let is_generator = |source| word_at(source, "/sourceRef/generatorRef/kind") == Some("Password");
-    if is_immutable(object) || !items_at(object, "/spec/dataFrom").any(is_generator) {
+    if is_true(object, "/spec/target/immutable") || !items_at(object, "/spec/dataFrom").any(is_generator) {
         return None;
     }
 

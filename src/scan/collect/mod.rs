@@ -93,10 +93,6 @@ pub(crate) struct Facts {
 }
 
 impl Facts {
-    pub(crate) fn new(settings: Settings) -> Self {
-        Self { settings, ..Self::default() }
-    }
-
     /// Adds an object of the input. It replaces an earlier definition of the same object.
     pub(crate) fn add(&mut self, object: &Value, reference: &ObjectRef, upkeep: &Upkeep) -> Collected {
         if Kind::of(&reference.api_version, &reference.kind) == Some(Kind::SecretContract) {
@@ -126,8 +122,9 @@ impl Facts {
         self.context.add(object, reference);
         self.context.mounted_classes.extend(mentions.mounted_classes.drain(..));
         self.tenants.add(object, reference, &self.makers);
-        self.definitions.add_template(object, reference, &self.makers);
-        self.definitions.add_generator(object, reference);
+        if reference.is_external_secret() {
+            self.definitions.add_external_secret(object, reference, &self.makers);
+        }
         if !self.settings.is_cluster {
             self.definitions.add(object, reference, &self.makers, replaced.first());
             let sure = mentions.references.iter().filter(|it| it.confidence <= Confidence::MaybeUnused);

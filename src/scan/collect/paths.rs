@@ -6,9 +6,8 @@ use serde_json::Value;
 
 use crate::format::is_secret_key;
 use crate::go::quote::quote_bounded;
-use crate::rules::facts::{
-    Container, PodTemplate, ProjectedSource, SecretSource, VolumeMount, VolumeSource, WorkloadFacts,
-};
+use crate::rules::facts::{Container, PodTemplate, ProjectedSource, SecretSource, VolumeMount, VolumeSource};
+use crate::scan::pointer::pod_spec;
 use crate::scan::unknown::may_be;
 use crate::scan::{ObjectRef, SecretName, User, items_at, word_at};
 
@@ -114,7 +113,7 @@ pub(crate) fn containers<'a>(
     kind: &str,
     pod: &'a PodTemplate,
 ) -> impl Iterator<Item = (&'a Value, &'a Container)> + use<'a> {
-    let spec = WorkloadFacts::pod_spec_path(kind).iter().try_fold(object, |it, name| it.get(name));
+    let spec = pod_spec(object, kind);
     let manifests =
         move |list| spec.into_iter().flat_map(move |spec| items_at(spec, list)).filter(|it| it.is_object());
     let init_containers = manifests("/initContainers").zip(&pod.init_containers);

@@ -9,6 +9,7 @@ use crate::format::is_dns_subdomain;
 use crate::rules::facts::{InjectionRequest, Part, PodTemplate, Taken, Via, WorkloadFacts};
 use crate::rules::finding::Severity;
 use crate::scan::makers::tls_secrets;
+use crate::scan::pointer::pod_spec;
 use crate::scan::references::{Confidence, Reference};
 use crate::scan::{ObjectRef, SecretName, items_at, steps, word_at};
 
@@ -113,11 +114,7 @@ impl User {
                 (of_tls(object, &reference.namespace), None)
             }
             (_, kind) => {
-                let path = WorkloadFacts::pod_spec_path(kind);
-                path.iter()
-                    .try_fold(object, |parent, name| parent.get(name))?
-                    .get("containers")?
-                    .as_array()?;
+                pod_spec(object, kind)?.get("containers")?.as_array()?;
                 let mut workload = WorkloadFacts::of_object(object);
                 inject(&mut workload.pod);
                 (of_pod(&workload.pod, &reference.namespace), Some(workload))

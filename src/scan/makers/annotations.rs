@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
+use super::predict::listing;
 use super::{Audience, Maker, Reach, Role, named};
 use crate::scan::pointer::value_at;
 use crate::scan::word;
@@ -63,10 +64,7 @@ pub(super) fn ignored_listeners(object: &Value) -> BTreeSet<&str> {
 /// The Secrets that `annotations` ask an operator to create. `tls` is the TLS section that belongs to these annotations,
 /// such as `ingress.tls` for `ingress.annotations` in Helm values.
 pub(in crate::scan) fn of_annotations(annotations: &Value, tls: Option<&Value>) -> Vec<Maker> {
-    let maker = |name: &str, keys: &[&str]| Maker {
-        listed_keys: keys.iter().map(|key| (*key).to_owned()).collect(),
-        ..named(name)
-    };
+    let maker = |name: &str, keys: &[&str]| listing(keys, named(name));
     let mut makers: Vec<_> =
         NAMING.iter().filter_map(|(name, keys)| Some(maker(word(Some(annotations), name)?, keys))).collect();
     if let Some(tls) = tls
@@ -119,7 +117,7 @@ pub(super) fn apply(object: &Value, pointers: &[&str], mut makers: Vec<Maker>) -
             audience: audience.clone(),
             type_: maker.type_.clone(),
             issuer: maker.issuer.clone(),
-            listed_keys: maker.keys.clone().unwrap_or_else(|| maker.listed_keys.clone()),
+            listed_keys: maker.known_keys().clone(),
             ..named(&maker.secret)
         };
         makers.extend(makers.iter().map(copy).collect::<Vec<_>>());

@@ -6,9 +6,8 @@ use serde_json::Value;
 
 use super::Maker;
 use crate::rules::facts::ExternalSecretFacts;
-use crate::scan::ObjectRef;
 use crate::scan::handling::{has_flux_setting, is_recreated};
-use crate::scan::pointer::value_at;
+use crate::scan::{ObjectRef, is_true};
 
 /// How a Secret is kept up, as far as only its build or its deployer shows that.
 #[derive(Clone, Debug, Default)]
@@ -43,16 +42,15 @@ pub(super) fn keys(
     reference: &ObjectRef,
     keys: &BTreeSet<String>,
 ) -> BTreeMap<String, &'static str> {
-    let is_true = |pointer| value_at(object, pointer) == Some(&Value::Bool(true));
     let of_all = if reference.is_external_secret() {
         let single_sync = ExternalSecretFacts::of_object(object).single_sync_setting();
-        single_sync.or(is_true("/spec/target/immutable").then_some("target.immutable"))
+        single_sync.or(is_true(object, "/spec/target/immutable").then_some("target.immutable"))
     } else if reference.kind != "Secret" {
         None
     } else if has_flux_setting(object, "ssa", "IfNotPresent") {
         Some("ssa: IfNotPresent")
     } else {
-        (is_true("/immutable") && !is_recreated(object)).then_some("immutable: true")
+        (is_true(object, "/immutable") && !is_recreated(object)).then_some("immutable: true")
     };
 
     keys.iter().filter_map(|key| of_all.map(|setting| (key.clone(), setting))).collect()

@@ -9,14 +9,14 @@ use super::{Audience, Maker, Reach, Role, named};
 use crate::api::postgresql_tenant::effective::EffectiveTenant;
 use crate::api::raw;
 use crate::rules::facts::{ExternalSecretFacts, SecretFacts, written_keys};
-use crate::scan::{SecretName, items_at, keys_at, word, word_at};
+use crate::scan::{SecretName, entries_at, is_true, items_at, keys_at, word, word_at};
 
 pub(super) fn own_name(_: &Value, name: &str) -> Vec<Maker> {
     vec![named(name)]
 }
 
 /// Sets the keys that the Secret is known to have. The list is not exhaustive, because other operator versions may add keys.
-fn listing(keys: &[&str], maker: Maker) -> Maker {
+pub(super) fn listing(keys: &[&str], maker: Maker) -> Maker {
     Maker { listed_keys: keys.iter().map(|key| (*key).to_owned()).collect(), ..maker }
 }
 
@@ -66,24 +66,18 @@ pub(super) fn secret(object: &Value, name: &str) -> Vec<Maker> {
 fn is_encrypted(secret: &Value) -> bool {
     /// The base64 of the first letters of a ciphertext.
     const ENCODED_OPENING: &str = "RU5DW0FFUzI1Nl9HQ00s";
-    let values = secret.get("data").and_then(Value::as_object).into_iter().flat_map(serde_json::Map::values);
-    secret.get("sops").is_some() || values.filter_map(Value::as_str).any(|it| it.starts_with(ENCODED_OPENING))
+    let mut values = entries_at(secret, "/data").filter_map(|(_, value)| value.as_str());
+    secret.get("sops").is_some() || values.any(|it| it.starts_with(ENCODED_OPENING))
 }
 
 pub(super) fn sealed_secret(object: &Value, name: &str) -> Vec<Maker> {
-    let keys = sealed_keys(object);
-    let type_ = keys.as_ref().map(|_| type_at(object, "/spec/template/type"));
+    // The legacy format encrypts the whole Secret, so it shows neither the keys nor the type.
+    let spec = raw::object(Some(object), "spec");
+    let shows_keys = spec.is_some() && raw::field(spec, "data").is_none();
+    let listed = keys_at(object, "/spec/encryptedData").chain(keys_at(object, "/spec/template/data"));
+    let keys = shows_keys.then(|| listed.cloned().collect());
+    let type_ = shows_keys.then(|| type_at(object, "/spec/template/type"));
     vec![Maker { keys, type_, role: Role::Owns, ..named(name) }]
-}
-
-/// The keys that a SealedSecret will give its Secret. `None` for the legacy format, which encrypts the whole Secret.
-pub(crate) fn sealed_keys(object: &Value) -> Option<BTreeSet<String>> {
-    let is_whole = raw::field(Some(raw::object(Some(object), "spec")?), "data").is_some();
-    if is_whole {
-        return None;
-    }
-    let keys = keys_at(object, "/spec/encryptedData").chain(keys_at(object, "/spec/template/data"));
-    Some(keys.cloned().collect())
 }
 
 pub(super) fn external_secret(object: &Value, name: &str) -> Vec<Maker> {
@@ -357,15 +351,4 @@ pub(super) fn kafka_access(object: &Value, name: &str) -> Vec<Maker> {
 pub(super) fn kafka(_: &Value, name: &str) -> Vec<Maker> {
     let suffixes = ["cluster-ca", "cluster-ca-cert", "clients-ca", "clients-ca-cert"];
     suffixes.iter().map(|suffix| byproduct(&format!("{name}-{suffix}"))).collect()
-}
-
-fn is_true(object: &Value, pointer: &str) -> bool {
-    object.pointer(pointer) == Some(&Value::Bool(true))
-}
-
-fn entries_at<'a>(
-    object: &'a Value,
-    pointer: &str,
-) -> impl Iterator<Item = (&'a String, &'a Value)> + use<'a> {
-    object.pointer(pointer).and_then(Value::as_object).into_iter().flatten()
 }

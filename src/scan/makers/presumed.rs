@@ -6,7 +6,7 @@ use std::collections::{BTreeSet, HashMap};
 use serde_json::Value;
 
 use super::{has_row, matches};
-use crate::rules::facts::WorkloadFacts;
+use crate::scan::pointer::pod_spec;
 use crate::scan::references::is_skipped_kind;
 use crate::scan::{ObjectRef, SecretName, items_at, word_at};
 
@@ -112,7 +112,7 @@ impl Presumptions {
 /// Guesses which Secrets a Job creates. If its commands, arguments or variables mention "secret", every word in them is
 /// returned as a possible Secret name.
 fn named_by_job<'a>(job: &'a Value, kind: &str) -> BTreeSet<&'a str> {
-    let pod = WorkloadFacts::pod_spec_path(kind).iter().try_fold(job, |parent, name| parent.get(name));
+    let pod = pod_spec(job, kind);
     let containers =
         pod.into_iter().flat_map(|it| items_at(it, "/initContainers").chain(items_at(it, "/containers")));
     let mut texts = Vec::new();

@@ -15,6 +15,7 @@ use super::handling::is_recreated;
 use super::makers::matches;
 use super::unknown::{is_unknown, may_be};
 use super::{ObjectRef, keys_at, word};
+use crate::api::raw;
 
 /// The tool that renders a release again after its install.
 #[derive(Clone, Debug)]
@@ -110,10 +111,7 @@ impl IgnoredFields {
             return None;
         }
 
-        let texts = |field: &str| {
-            let items = entry.get(field).and_then(Value::as_array).into_iter().flatten();
-            items.filter_map(Value::as_str).map(str::to_owned).collect()
-        };
+        let texts = |field: &str| raw::texts(Some(entry), field).map(|it| it.value.to_owned()).collect();
         Some(Self {
             name: text("name").to_owned(),
             namespace: text("namespace").to_owned(),

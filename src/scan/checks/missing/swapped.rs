@@ -12,9 +12,7 @@ pub(super) fn name_and_key(&Case { scope, row, .. }: &Case<'_>) -> Option<Explan
     row.required_keys().into_iter().find_map(|key| {
         let meant = SecretName::new(namespace, key);
         let (makers, _) = scope.facts.makers_of(&meant);
-        let maker = makers
-            .into_iter()
-            .find(|maker| maker.keys.as_ref().unwrap_or(&maker.listed_keys).contains(name))?;
+        let maker = makers.into_iter().find(|maker| maker.known_keys().contains(name))?;
         let remedy = format!("{meant} has the key {}: are name and key swapped?", quote_bounded(name));
         Some(Explanation::new(ScanReason::SimilarSecret, remedy).related_to(&maker.object))
     })
