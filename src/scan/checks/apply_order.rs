@@ -4,7 +4,6 @@ use super::Scope;
 use crate::scan::collect::order::{Phase, Timing};
 use crate::scan::handling::Installer;
 use crate::scan::makers::{Maker, Role};
-use crate::scan::unknown::may_be;
 use crate::scan::{Finding, ObjectRef, Row, ScanReason, Use, Way};
 
 /// The kinds for whose Pods Argo CD waits before it starts the next wave.
@@ -74,10 +73,9 @@ fn check_user(
 
 /// Whether a hook's copy of a Secret may have all the keys without which a Pod does not start.
 fn may_serve(copy: &Maker, uses: &[&Use]) -> bool {
-    let Some(keys) = &copy.keys else { return true };
     let required =
         uses.iter().filter(|used| !used.optional && matches!(used.way, Way::Variable | Way::Volume));
-    required.filter_map(|used| used.key.as_ref()).all(|key| keys.iter().any(|made| may_be(made, key)))
+    required.filter_map(|used| used.key.as_ref()).all(|key| copy.may_write(key))
 }
 
 /// A workload and a maker of its Secret, which one tool applies together.

@@ -72,12 +72,12 @@ pub(super) fn refusal(maker: &Maker) -> Option<Finding> {
     if maker.reach != Reach::Namespace || maker.is_byproduct {
         return None;
     }
-    let flaws: Vec<_> = [invalid_name(maker), missing_keys(maker)].into_iter().flatten().collect();
+    let (flaws, remedies): (Vec<_>, Vec<_>) =
+        invalid_name(maker).into_iter().chain(missing_keys(maker)).unzip();
     if flaws.is_empty() {
         return None;
     }
 
-    let (flaws, remedies): (Vec<_>, Vec<_>) = flaws.into_iter().unzip();
     let secret = maker.target();
     let subject = if maker.object.kind == "Secret" {
         secret.to_string()

@@ -12,16 +12,11 @@ use crate::scan::{Finding, Row, ScanReason, SecretName, User};
 
 /// What one entry of `envFrom` or `env` does to a variable.
 enum Write<'a> {
-    Empty(Place<'a>),
+    EmptyInEnv,
+    EmptyInConfigMap(&'a str),
+    EmptyInSecret(&'a SecretName),
     /// The entry sets another value, or may do so.
     Other,
-}
-
-/// Where an empty value is written.
-enum Place<'a> {
-    Env,
-    ConfigMap(&'a str),
-    Secret(&'a SecretName),
 }
 
 pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
@@ -44,15 +39,14 @@ pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
 fn overridden(scope: &Scope<'_>, user: &User, environment: &Environment, variable: &str) -> Option<Finding> {
     // This order matters for speed. Few variables come from a Secret, and only for those are the other sources searched.
     let (row, key) = secret_with_value(scope, user, environment, variable)?;
-    let Write::Empty(place) = last_write(scope, user, environment, variable)? else { return None };
-
-    let (place, remedy) = match place {
-        Place::Env => ("env".to_owned(), "remove the empty entry"),
-        Place::ConfigMap(name) => (
+    let (place, remedy) = match last_write(scope, user, environment, variable)? {
+        Write::Other => return None,
+        Write::EmptyInEnv => ("env".to_owned(), "remove the empty entry"),
+        Write::EmptyInConfigMap(name) => (
             format!("ConfigMap {}", quote_bounded(name)),
             "remove the empty value, or list the Secret last in envFrom",
         ),
-        Place::Secret(secret) => {
+        Write::EmptyInSecret(secret) => {
             (secret.to_string(), "remove the empty value, or list its Secret first in envFrom")
         }
     };
@@ -102,7 +96,7 @@ fn last_write<'a>(
     variable: &str,
 ) -> Option<Write<'a>> {
     match environment.variables.get(variable).and_then(|settings| settings.last()) {
-        Some(Setting::Empty) => Some(Write::Empty(Place::Env)),
+        Some(Setting::Empty) => Some(Write::EmptyInEnv),
         Some(Setting::SecretKey { .. } | Setting::Other) => Some(Write::Other),
         None => environment.sources.iter().rev().find_map(|from| {
             let key = variable.strip_prefix(&from.prefix)?;
@@ -120,7 +114,7 @@ fn write_of_secret<'a>(scope: &Scope<'a>, user: &User, name: &str, key: &str) ->
     let are_values_final = scope.root.chart.is_none();
     match row_of(scope.rows, &SecretName::new(&user.object.namespace, name)) {
         Some(row) if row.lacks(key) => None,
-        Some(row) if are_values_final && row.has_empty(key) => Some(Write::Empty(Place::Secret(row.secret))),
+        Some(row) if are_values_final && row.has_empty(key) => Some(Write::EmptyInSecret(row.secret)),
         _ => Some(Write::Other),
     }
 }
@@ -128,7 +122,7 @@ fn write_of_secret<'a>(scope: &Scope<'a>, user: &User, name: &str, key: &str) ->
 /// Like [`write_of_secret`], for a ConfigMap.
 fn write_of_config_map<'a>(scope: &Scope<'_>, user: &User, name: &'a str, key: &str) -> Option<Write<'a>> {
     match scope.facts.context.config_map_keys.get(&SecretName::new(&user.object.namespace, name)) {
-        Some(keys) if keys.empty.contains(key) => Some(Write::Empty(Place::ConfigMap(name))),
+        Some(keys) if keys.empty.contains(key) => Some(Write::EmptyInConfigMap(name)),
         Some(keys) if !keys.may_have(key) => None,
         _ => Some(Write::Other),
     }

@@ -6,6 +6,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use crate::rules::facts::SecretFacts;
+use crate::rules::plausibility::Implausible;
 use crate::scan::makers::matches;
 
 const DOCKER_HUB: &str = "docker.io";
@@ -73,17 +74,15 @@ fn logins(secret: &SecretFacts) -> Option<(&'static str, BTreeMap<String, Login>
     }
 }
 
-/// The key of a pull Secret that names registries, but has credentials for none. One without registries is often a stub that
-/// an operator fills in.
-pub(super) fn key_without_login(secret: &SecretFacts) -> Option<&'static str> {
+/// The key of a pull Secret whose logins the kubelet cannot use, and why. One without registries is often a stub that an
+/// operator fills in.
+pub(super) fn defect(secret: &SecretFacts) -> Option<(&'static str, Implausible)> {
     let (key, logins) = logins(secret)?;
-    (!logins.is_empty() && !logins.values().any(Login::has_credentials)).then_some(key)
-}
-
-/// The key of a pull Secret that the kubelet cannot decode, because a login has a field of the wrong type.
-pub(super) fn key_with_malformed_login(secret: &SecretFacts) -> Option<&'static str> {
-    let (key, logins) = logins(secret)?;
-    logins.values().any(Login::is_malformed).then_some(key)
+    if logins.values().any(Login::is_malformed) {
+        return Some((key, Implausible::MalformedLogin));
+    }
+    (!logins.is_empty() && !logins.values().any(Login::has_credentials))
+        .then_some((key, Implausible::NoLogin))
 }
 
 impl Registry {

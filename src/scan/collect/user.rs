@@ -62,6 +62,11 @@ pub(crate) struct Origin {
 }
 
 impl Use {
+    /// A reference to the whole Secret.
+    fn whole(secret: SecretName, way: Way, optional: bool) -> Self {
+        Self { secret, key: None, way, optional, container: None, origin: Origin::default() }
+    }
+
     /// The severity to report if this reference is broken: an error if the object certainly needs the Secret, otherwise a
     /// warning.
     pub(crate) fn severity(&self) -> Severity {
@@ -170,19 +175,14 @@ impl User {
         }
 
         for it in new.into_iter().filter(|it| is_dns_subdomain(&it.secret.name)) {
-            let whole = Use {
-                secret: it.secret,
-                key: None,
-                way: if it.is_for_kubelet { Way::ImagePull } else { Way::Field },
-                optional: it.is_optional,
-                container: None,
-                origin: Origin {
-                    confidence: it.confidence,
-                    assumes_namespace: it.assumes_namespace,
-                    name: it.path.into(),
-                    ..Origin::default()
-                },
+            let way = if it.is_for_kubelet { Way::ImagePull } else { Way::Field };
+            let origin = Origin {
+                confidence: it.confidence,
+                assumes_namespace: it.assumes_namespace,
+                name: it.path.into(),
+                ..Origin::default()
             };
+            let whole = Use { origin, ..Use::whole(it.secret, way, it.is_optional) };
 
             let with_key = |(key, path): &(String, String)| Use {
                 key: Some(key.clone()),
@@ -275,26 +275,15 @@ impl Owners {
 fn of_tls(object: &Value, own: &str) -> Vec<Use> {
     let uses = tls_secrets(object).flat_map(|(namespace, name)| {
         ["tls.crt", "tls.key"].map(|key| Use {
-            secret: SecretName::new(namespace.unwrap_or(own), name),
             key: Some(key.to_owned()),
-            way: Way::Tls,
-            optional: false,
-            container: None,
-            origin: Origin::default(),
+            ..Use::whole(SecretName::new(namespace.unwrap_or(own), name), Way::Tls, false)
         })
     });
     uses.collect()
 }
 
 fn of_pod(pod: &PodTemplate, namespace: &str) -> Vec<Use> {
-    let whole = |name: &str, way, optional| Use {
-        secret: SecretName::new(namespace, name),
-        key: None,
-        way,
-        optional,
-        container: None,
-        origin: Origin::default(),
-    };
+    let whole = |name: &str, way, optional| Use::whole(SecretName::new(namespace, name), way, optional);
 
     let mut uses = Vec::new();
     let mut mounted = BTreeSet::new();

@@ -25,37 +25,30 @@ pub(super) fn inspect(secret: &SecretFacts) -> Vec<(String, Suspicion)> {
     let is_filled_in_later = secret.annotations.keys().any(|name| name.starts_with(VAULT_PLUGIN));
     let inspect =
         |key: &str, value: &[u8]| frame::defect(secret, key).or_else(|| plausibility::inspect(key, value));
-    let of_value = |key: &str, value: &[u8]| match inspect(key, value) {
-        Some(Implausible::Placeholder) if is_filled_in_later => None,
-        Some(Implausible::Placeholder) if value.starts_with(b"${") => Some(Suspicion::Variable),
-        Some(Implausible::Encrypted) => Some(Suspicion::Implausible(Implausible::Encrypted)),
-        _ if plausibility::is_encoded_twice(key, value) => {
-            Some(Suspicion::Implausible(Implausible::EncodedTwice))
-        }
-        Some(implausible) => Some(Suspicion::Implausible(implausible)),
-        None if frame::has_lost_line_breaks(secret, key) => {
-            Some(Suspicion::Implausible(Implausible::OneLinePem))
-        }
-        None if value.ends_with(b"\n-----END OPENSSH PRIVATE KEY-----") => {
-            Some(Suspicion::Implausible(Implausible::TruncatedSshKey))
-        }
-        None if key != "tls.crt" && str::from_utf8(value).is_err() => {
-            Some(Suspicion::Implausible(Implausible::NotText))
-        }
-        None if !is_certificate(key, value) => wrapping::inspect(key, value).map(Suspicion::Implausible),
-        None if is_filled_in_later => None,
-        None => Some(match tls::latest_expiry(value) {
-            Some(expiry) => Suspicion::Expires(expiry),
-            None => Suspicion::Implausible(Implausible::Unparsable),
-        }),
+    let of_value = |key: &str, value: &[u8]| {
+        let implausible = match inspect(key, value) {
+            Some(Implausible::Placeholder) if is_filled_in_later => return None,
+            Some(Implausible::Placeholder) if value.starts_with(b"${") => return Some(Suspicion::Variable),
+            Some(Implausible::Encrypted) => Implausible::Encrypted,
+            _ if plausibility::is_encoded_twice(key, value) => Implausible::EncodedTwice,
+            Some(implausible) => implausible,
+            None if frame::has_lost_line_breaks(secret, key) => Implausible::OneLinePem,
+            None if value.ends_with(b"\n-----END OPENSSH PRIVATE KEY-----") => Implausible::TruncatedSshKey,
+            None if key != "tls.crt" && str::from_utf8(value).is_err() => Implausible::NotText,
+            None if !is_certificate(key, value) => wrapping::inspect(key, value)?,
+            None if is_filled_in_later => return None,
+            None => match tls::latest_expiry(value) {
+                Some(expiry) => return Some(Suspicion::Expires(expiry)),
+                None => Implausible::Unparsable,
+            },
+        };
+        Some(Suspicion::Implausible(implausible))
     };
 
     let mut suspicions: Vec<_> =
         secret.data.iter().filter_map(|(key, it)| Some((key.clone(), of_value(key, it.expose())?))).collect();
-    if let Some(key) = registry::key_with_malformed_login(secret) {
-        suspicions.push((key.to_owned(), Suspicion::Implausible(Implausible::MalformedLogin)));
-    } else if let Some(key) = registry::key_without_login(secret) {
-        suspicions.push((key.to_owned(), Suspicion::Implausible(Implausible::NoLogin)));
+    if let Some((key, defect)) = registry::defect(secret) {
+        suspicions.push((key.to_owned(), Suspicion::Implausible(defect)));
     }
     if tls::has_mismatched_key(secret) && frame::defect(secret, "tls.key").is_none() {
         suspicions.push(("tls.key".to_owned(), Suspicion::Implausible(Implausible::Mismatched)));

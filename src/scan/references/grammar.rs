@@ -215,10 +215,7 @@ impl Field<'_> {
 
     /// Finds the first rule that matches both this field's name and, according to `has_shape`, its value.
     pub(super) fn rule(self, has_shape: impl Fn(Shape) -> bool) -> Option<(Meaning, Shape)> {
-        let applies = |shape| match shape {
-            Shape::Selector => has_shape(shape) && !self.name.contains("config"),
-            _ => has_shape(shape),
-        };
+        let applies = |shape| has_shape(shape) && !(shape == Shape::Selector && self.name.contains("config"));
         let rule = RULES.iter().find(|(_, shape, fields)| applies(*shape) && self.is_any(fields));
         rule.map(|(meaning, shape, _)| (*meaning, *shape))
     }
