@@ -1,9 +1,7 @@
 //! Errors and skipped steps from building a repository's manifests. Messages never quote a value, because URLs and generator
 //! entries may hold credentials.
 
-use std::cmp::Ordering;
 use std::collections::BTreeSet;
-use std::hash::{Hash, Hasher};
 
 use crate::api::Message;
 use crate::cli::input::object::Place;
@@ -166,7 +164,7 @@ impl ProblemKind {
 }
 
 /// A build step that failed or was skipped, with its location.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Problem {
     /// Why the step failed or was skipped.
     pub kind: ProblemKind,
@@ -198,28 +196,6 @@ impl Problem {
     /// Identifies the problem across Git revisions, in which its line may move.
     pub(crate) fn cause(&self) -> (ProblemKind, &str, &str) {
         (self.kind, &self.place.file, &self.message.summary)
-    }
-
-    fn key(&self) -> (ProblemKind, &Place, &str, &str) {
-        (self.kind, &self.place, &self.message.summary, &self.message.remedy)
-    }
-}
-
-impl Ord for Problem {
-    fn cmp(&self, other: &Self) -> Ordering {
-        self.key().cmp(&other.key())
-    }
-}
-
-impl PartialOrd for Problem {
-    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-        Some(self.cmp(other))
-    }
-}
-
-impl Hash for Problem {
-    fn hash<H: Hasher>(&self, state: &mut H) {
-        self.key().hash(state);
     }
 }
 
