@@ -16,7 +16,7 @@ fn location() -> Location {
 
 /// Selects from `units`, of which the first deploys all others.
 fn select(mut units: Vec<Unit>, loose: &[(&str, bool)]) -> Repository {
-    units[0].deploys = (1..units.len()).collect();
+    units[0].lineage.deploys = (1..units.len()).collect();
     let location = location();
     let files = WorkTree::unfiltered(&location);
     let mut finder = Finder::new(Loader::new(Paths::new(&files, &location)), &location, &[]);
