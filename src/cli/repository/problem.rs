@@ -92,29 +92,22 @@ impl ProblemKind {
             }
             // In a kustomization, the file may be a patch.
             Self::Encrypted if is_kustomized => &[Unknown::File, Unknown::Fields],
+            Self::Encrypted | Self::Template | Self::ScriptVariable | Self::Syntax | Self::Render => {
+                &[Unknown::File]
+            }
             Self::Missing
             | Self::Cycle
             | Self::Outside
             | Self::Limit
             | Self::FileLimit
             | Self::TotalSize
-            | Self::Invalid
-                if is_broken =>
-            {
-                &[Unknown::Names]
+            | Self::Invalid => {
+                if is_broken {
+                    &[Unknown::Names]
+                } else {
+                    &[Unknown::File]
+                }
             }
-            Self::Encrypted
-            | Self::Template
-            | Self::ScriptVariable
-            | Self::Syntax
-            | Self::Render
-            | Self::Missing
-            | Self::Cycle
-            | Self::Outside
-            | Self::Limit
-            | Self::FileLimit
-            | Self::TotalSize
-            | Self::Invalid => &[Unknown::File],
         }
     }
 

@@ -68,14 +68,11 @@ impl Artifact<'_> {
     pub(super) fn omission(&mut self, loader: &mut Loader<'_>, file: &str) -> Option<Problem> {
         let Packing { is_from_git, is_known, ignore } = self.packing;
         let top = loader.paths.location.source_root();
-        let at_file = |loader: &Loader<'_>, message| {
-            Some(Problem { kind: ProblemKind::Remote, place: loader.paths.place(file, 1), message })
-        };
         if *is_from_git && loader.paths.resolve("", file).is_ok_and(|(real, _)| real != file) {
-            return at_file(loader, LINK);
+            return Some(loader.paths.problem(ProblemKind::Remote, file, LINK));
         }
         if *is_from_git && loader.paths.files.is_ignored(file) {
-            return at_file(loader, NOT_IN_GIT);
+            return Some(loader.paths.problem(ProblemKind::Remote, file, NOT_IN_GIT));
         }
 
         // The last rule that matches decides. Those of the source come last, after those of the innermost folder.
@@ -99,7 +96,7 @@ impl Artifact<'_> {
         let is_ignored = DEFAULT_RULES.matched_path_or_any_parents(below(file, top)?, false).is_ignore()
             && (!is_from_git || of_source.is_empty() && !self.rules.is_any_in_a_folder(loader));
         let kind = if *is_from_git && !is_known { ProblemKind::MayFail } else { ProblemKind::Remote };
-        is_ignored.then(|| Problem { kind, place: loader.paths.place(file, 1), message: BY_DEFAULT })
+        is_ignored.then(|| loader.paths.problem(kind, file, BY_DEFAULT))
     }
 }
 

@@ -118,11 +118,7 @@ pub(crate) fn mark_unknown(
                 (None, None) => continue,
             };
             let summary = format!("some {what} of this template depend on {}", guess.describe());
-            problems.push(Problem {
-                kind,
-                place: loader.paths.place(file, 1),
-                message: message(summary, ""),
-            });
+            problems.push(loader.paths.problem(kind, file, message(summary, "")));
         }
     }
     problems
@@ -146,8 +142,7 @@ fn mark_packaged_secrets(
         for secret in secrets.filter(|it| it.text_at(&["kind"]) == "Secret" && !is_empty_secret(it)) {
             *secret = secret.with_field(&["stringData", UNLISTED_KEYS], secret.with_text(""));
             let summary = format!("some keys of this chart may depend on {}", Guess::Lookup.describe());
-            let place = loader.paths.place(archive, 1);
-            problems.push(Problem { kind: ProblemKind::GuessedKeys, place, message: message(summary, "") });
+            problems.push(loader.paths.problem(ProblemKind::GuessedKeys, archive, message(summary, "")));
         }
     }
     problems
