@@ -41,4 +41,4 @@ pub(crate) use load::is_chart;
 pub(crate) use release::{DEFAULTS, Release, Values};
 pub(crate) use render::{build, prefetch};
 pub(crate) use undeployed::{has_environments, has_variants, is_part, may_deploy, top_level, undeployed};
-pub(crate) use values::merged_values;
+pub(crate) use values::overrides;

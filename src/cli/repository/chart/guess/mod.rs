@@ -22,7 +22,7 @@ use self::fields::Fields;
 use self::flow::{IN_VALUES, Tracer};
 pub(crate) use self::inputs::{Guess, Inputs};
 use self::syntax::Token;
-use super::model::{Chart, ClusterQueries};
+use super::model::Chart;
 use crate::cli::helm::Cause;
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::loader::Loader;
@@ -78,7 +78,7 @@ pub(crate) fn mark_unknown(
 ) -> Vec<Problem> {
     let mut problems = mark_packaged_secrets(loader, chart, inputs, objects);
     let sources = LazyCell::new(|| Sources::read(loader, chart, inputs.values));
-    if !inputs.may_matter_to(*chart.cluster_queries.get_or_init(|| sources.cluster_queries())) {
+    if !inputs.may_matter_to(*chart.asks_cluster.get_or_init(|| sources.asks_cluster())) {
         return problems;
     }
 
@@ -166,10 +166,10 @@ impl<'a> Sources<'a> {
         Self(texts)
     }
 
-    fn cluster_queries(&self) -> ClusterQueries {
+    fn asks_cluster(&self) -> bool {
         let mentions =
             |word: &str| self.0.iter().any(|(file, text)| *file != IN_VALUES && text.contains(word));
-        ClusterQueries { api_versions: mentions("APIVersions"), lookup: mentions("lookup") }
+        mentions("APIVersions") || mentions("lookup")
     }
 
     fn parse(&self) -> HashMap<&str, Vec<Token<'_>>> {
