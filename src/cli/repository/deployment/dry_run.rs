@@ -5,12 +5,11 @@
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::problem::{Problem, ProblemKind, message};
 use crate::cli::repository::resource::Resource;
+use crate::format::name::label_value;
 use crate::format::{is_dns_label, is_dns_subdomain, is_secret_key};
 use crate::rules::facts::WorkloadFacts;
 use crate::scan::sops::is_ciphertext;
 use crate::scan::unknown::is_unknown;
-
-const MAX_LABEL: usize = 63;
 
 /// What is wrong with a field, and its remedy.
 type Flaw = (&'static str, &'static str);
@@ -146,10 +145,6 @@ fn non_strings(map: Option<&Node>) -> impl Iterator<Item = (&Node, Flaw)> {
 }
 
 fn invalid_labels(metadata: &Node) -> impl Iterator<Item = (&Node, Flaw)> {
-    let is_valid = |text: &str| {
-        let has_plain_ends = text.trim_matches(['-', '_', '.']) == text;
-        text.is_empty() || text.len() <= MAX_LABEL && is_secret_key(text) && has_plain_ends
-    };
     let labels = metadata.entries_at(&["labels"]).iter().map(|(_, value)| value);
-    labels.filter(move |it| !is_valid(it.text_at(&[]))).map(|it| (it, LABEL))
+    labels.filter(|it| !label_value(it.text_at(&[])).is_empty()).map(|it| (it, LABEL))
 }

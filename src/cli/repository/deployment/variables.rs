@@ -11,6 +11,7 @@ use crate::cli::input::yaml::{self, Node};
 use crate::cli::repository::kustomize::{Build, MAX_OBJECT_WEIGHT, Stop};
 use crate::cli::repository::problem::{Problem, ProblemKind, reclassify};
 use crate::cli::repository::resource::Resource;
+use crate::format::env_name;
 use crate::go::quote::visible;
 use crate::rules::plausibility::is_sops_ciphertext;
 use crate::scan::handling::{Sources, Substitution, has_exposed_placeholder};
@@ -97,9 +98,7 @@ impl Variables {
     }
 
     fn insert(&mut self, name: &str, text: Option<String>, entry: &Node) {
-        let is_valid = name.starts_with(|first: char| !first.is_ascii_digit())
-            && name.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_');
-        if !is_valid && !is_unknown(name) {
+        if !env_name::is_portable(name) && !is_unknown(name) {
             self.failures.insert(Problem::at(ProblemKind::Invalid, entry, INVALID_NAME));
         }
         self.values.insert(name.to_owned(), text);
