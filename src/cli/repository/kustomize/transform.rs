@@ -93,11 +93,8 @@ fn add_affix(resource: &mut Resource, affix: &Rc<str>, is_prefix: bool, fields: 
     }
 
     let history = Rc::make_mut(&mut resource.history);
-    if is_prefix {
-        history.prefixes.push(Rc::clone(affix));
-    } else {
-        history.suffixes.push(Rc::clone(affix));
-    }
+    let affixes = if is_prefix { &mut history.prefixes } else { &mut history.suffixes };
+    affixes.push(Rc::clone(affix));
 }
 
 /// Adds `pairs` to the `labels` or `annotations` of every object.
