@@ -2,7 +2,6 @@
 
 use serde_json::Value;
 
-use super::revocation::{self, Stage};
 use crate::api::Kind;
 use crate::api::conditions::{Condition, DatabaseCondition};
 use crate::api::postgresql_tenant::grants::GrantState;
@@ -22,15 +21,9 @@ pub(super) enum Alarm {
 }
 
 impl Alarm {
-    /// The alarms about access that an object's own status raises.
+    /// The alarms about access that an object's own status raises, except those of a revocation.
     pub(super) fn of_status(kind: Kind, object: &Value) -> Vec<Self> {
         let mut alarms = Vec::new();
-        alarms.extend(revocation::reported(kind, object).map(|stage| match stage {
-            Stage::Requested => Self::NotRevoked,
-            Stage::LoginsClosed => Self::LoginsClosed,
-            Stage::Undelivered => Self::Undelivered,
-        }));
-
         let conditions = conditions(object);
         for (type_, alarm) in [
             (DatabaseCondition::GrantsEnding, Self::RemainingAccess),

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use super::advice::{self, Problem, Remedy};
+use super::alarm::Alarm;
 use super::related::Related;
 use crate::api::Kind;
 use crate::api::conditions::{AccessReason, Condition, DatabaseCondition, PasswordChangeReason};
@@ -10,27 +11,14 @@ use crate::api::texts::MAY_STILL_WORK;
 use crate::cli::json::{conditions, name_of};
 use crate::cli::view::{DatabaseView, TenantView};
 
-const PENDING: &str = DatabaseCondition::PasswordChangePending.as_str();
-
-/// The stage of an unfinished revocation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Stage {
-    /// The old password may still work.
-    Requested,
-    /// The roles are disabled, and there is no new password.
-    LoginsClosed,
-    /// The password is replaced, and the Secret does not have the new one.
-    Undelivered,
-}
-
 /// A new or restored Tenant has no password to revoke yet, and its annotation may be long done.
 fn lacks_password(kind: Kind, object: &Value) -> bool {
     // An unreadable record counts, because its password may work.
     kind == Kind::PostgreSQLTenant && object.pointer("/status/binding").is_none()
 }
 
-/// The stage that the conditions report, which may be that of an earlier request.
-pub(super) fn reported(kind: Kind, object: &Value) -> Option<Stage> {
+/// The alarm for the stage that the conditions report, which may be that of an earlier request.
+pub(super) fn reported(kind: Kind, object: &Value) -> Option<Alarm> {
     if lacks_password(kind, object) {
         return None;
     }
@@ -39,9 +27,11 @@ pub(super) fn reported(kind: Kind, object: &Value) -> Option<Stage> {
     let pending = Condition::find_true(&conditions, DatabaseCondition::PasswordChangePending)?;
     let ended = Condition::find_ended_password(&conditions);
     match ended.and_then(|ended| AccessReason::from_word(&ended.reason)) {
-        Some(AccessReason::AwaitingDelivery) => Some(Stage::Undelivered),
-        Some(AccessReason::LoginsClosed) => Some(Stage::LoginsClosed),
-        _ => (pending.reason == PasswordChangeReason::RevocationPending.as_str()).then_some(Stage::Requested),
+        Some(AccessReason::AwaitingDelivery) => Some(Alarm::Undelivered),
+        Some(AccessReason::LoginsClosed) => Some(Alarm::LoginsClosed),
+        _ => {
+            (pending.reason == PasswordChangeReason::RevocationPending.as_str()).then_some(Alarm::NotRevoked)
+        }
     }
 }
 
@@ -67,7 +57,7 @@ pub(super) fn warning(kind: Kind, object: &Value) -> Option<String> {
     let value = requested.revoke?;
     // The conditions are about this request only if the controller has recorded it.
     let is_recorded = recorded.revoke.as_ref() == Some(&value);
-    if is_recorded && matches!(reported(kind, object), Some(Stage::LoginsClosed | Stage::Undelivered)) {
+    if is_recorded && matches!(reported(kind, object), Some(Alarm::LoginsClosed | Alarm::Undelivered)) {
         return None;
     }
     Some(format!("the revocation {value:?}{place} is not done, and {MAY_STILL_WORK}."))
@@ -75,7 +65,7 @@ pub(super) fn warning(kind: Kind, object: &Value) -> Option<String> {
 
 /// The warnings that no condition of the object gives. A Tenant also gets that for a request on its Database.
 pub(super) fn unreported(kind: Kind, object: &Value, is_ready: bool, related: &Related) -> Vec<String> {
-    let own = warning(kind, object).filter(|_| reported(kind, object) != Some(Stage::Requested));
+    let own = warning(kind, object).filter(|_| reported(kind, object) != Some(Alarm::NotRevoked));
 
     let tenant = TenantView::of(object);
     let of_database = match related.get(tenant.database_target()) {
@@ -102,7 +92,7 @@ pub(super) fn remedy(condition: &Condition) -> Option<Remedy> {
 /// The problem for a `warning` that no condition gives.
 pub(super) fn problem(warning: String) -> Problem {
     Problem {
-        condition: PENDING.to_owned(),
+        condition: DatabaseCondition::PasswordChangePending.as_str().to_owned(),
         reason: PasswordChangeReason::RevocationPending.to_string(),
         counts_for_ready: false,
         ..advice::pending(warning)

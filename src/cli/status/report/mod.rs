@@ -83,6 +83,7 @@ impl Report {
 
         let mut problems = ready.map_or_else(Vec::new, |ready| problems(kind, object, &conditions, ready));
         let mut alarms = Alarm::of_status(kind, object);
+        alarms.extend(revocation::reported(kind, object));
         match (
             drop_warnings::of(kind, object, ready.is_some() && !is_outdated, related),
             problems.first_mut(),
