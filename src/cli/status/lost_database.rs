@@ -1,28 +1,25 @@
 //! The way out for an unused Database whose database is lost. It does not become Available, so no drop can finish.
 
-use serde_json::Value;
-
 use crate::api::conditions::{Condition, DatabaseReason, READY};
 use crate::cli::view::DatabaseView;
 use crate::format::shell::quote;
 use crate::objects::{Database, Effect};
 
 /// The Ready condition of a Database without a Tenant, if it reports `DatabaseLost`.
-pub(crate) fn loss(database: &Value) -> Option<Condition> {
-    let Database { tenant_ref, status, .. } = DatabaseView::of(database).parsed;
-    if tenant_ref.is_some() || status.tenant_ref.is_some() {
+pub(crate) fn loss(database: &Database) -> Option<&Condition> {
+    if database.tenant_ref.is_some() || database.status.tenant_ref.is_some() {
         return None;
     }
 
-    let ready = status.conditions.into_iter().find(|condition| condition.type_ == READY)?;
+    let ready = Condition::find(&database.status.conditions, READY)?;
     (ready.reason == DatabaseReason::DatabaseLost.as_str()).then_some(ready)
 }
 
-/// Says how to get rid of the Database `name`, and ends with a command. That command must drop nothing, because a database
+/// Says how to get rid of the Database, and ends with a command. That command must drop nothing, because a database
 /// also counts as lost if it has been renamed or given to someone else.
-pub(crate) fn way_out(name: &str, database: &Value) -> String {
-    let name = quote(name);
-    let step = match Effect::of_object(database) {
+pub(crate) fn way_out(database: &DatabaseView<'_>) -> String {
+    let name = quote(&database.target.name);
+    let step = match Effect::of_object(database.object) {
         Some(Effect::Keeps | Effect::KeepsByRelease) => {
             format!("delete the object: kubectl delete pgdb {name}")
         }

@@ -1,10 +1,7 @@
 //! Says what is true of a Database that a drop has marked, and how to go on. `covenant drop` uses the same words when it stops.
 
-use serde_json::Value;
-
 use super::lost_database::{loss, way_out};
 use crate::cli::view::DatabaseView;
-use crate::format::shell::quote;
 
 pub(super) const CAVEAT: &str = "its drop is unfinished";
 
@@ -18,15 +15,15 @@ pub(crate) const fn state(is_reported: bool) -> &'static str {
     }
 }
 
-/// The sentences that cancel and that finish the drop of the Database `name`. Each ends with its command.
-pub(crate) fn ways_on(name: &str, database: &Value) -> [String; 2] {
-    let quoted = quote(name);
+/// The sentences that cancel and that finish the drop. Each ends with its command.
+pub(crate) fn ways_on(database: &DatabaseView<'_>) -> [String; 2] {
+    let target = &database.target;
     let finish = if loss(database).is_some() {
-        way_out(name, database)
+        way_out(database)
     } else {
-        format!("If the data is to go, finish the drop: covenant drop pgdb/{quoted}")
+        format!("If the data is to go, finish the drop: {}", target.command("drop"))
     };
-    [format!("To cancel the drop, and offer the data to any Tenant: covenant reopen pgdb/{quoted}"), finish]
+    [format!("To cancel the drop, and offer the data to any Tenant: {}", target.command("reopen")), finish]
 }
 
 pub(super) fn notes(database: &DatabaseView<'_>) -> Vec<String> {
@@ -34,7 +31,7 @@ pub(super) fn notes(database: &DatabaseView<'_>) -> Vec<String> {
     if !database.is_marked_for_drop || database.metadata.is_deleting || database.wants_hand_back {
         return Vec::new();
     }
-    let [cancel, finish] = ways_on(&database.target.name, database.object);
+    let [cancel, finish] = ways_on(database);
     let cause = "a drop was requested, and has stopped or is still running. No Tenant holds the Database. First ask whoever \
                  requested it whether the data is to go. A resource administrator then cancels or finishes it";
     vec![format!("{cause}. {}. {cancel}", state(database.reports_closure())), finish]

@@ -49,7 +49,7 @@ pub(super) fn check_database(database: &DatabaseView<'_>) -> Result<(), String> 
         ));
     }
     if let Some(cause) = loss_of(database) {
-        return Err(format!("{cause} {}", way_out(&target.name, database.object)));
+        return Err(format!("{cause} {}", way_out(database)));
     }
     require_unused(database)?;
 
@@ -72,7 +72,7 @@ pub(super) fn check_database(database: &DatabaseView<'_>) -> Result<(), String> 
 
 /// The controller's report, if the database of a Database without a Tenant is lost.
 pub(super) fn loss_of(database: &DatabaseView<'_>) -> Option<String> {
-    loss(database.object).as_ref().map(failed_check)
+    loss(database).map(failed_check)
 }
 
 fn failed_check(condition: &Condition) -> String {
@@ -137,7 +137,7 @@ fn require_working_login(database: &DatabaseView<'_>) -> Result<(), String> {
              new password before the drop: {}",
             target.command("revoke")
         ),
-        Some(DatabaseReason::DatabaseLost) => way_out(&target.name, database.object),
+        Some(DatabaseReason::DatabaseLost) => way_out(database),
         _ => format!("Repair that first. For details: {}", target.command("status")),
     };
     Err(format!("{} {advice}", failed_check(&login)))

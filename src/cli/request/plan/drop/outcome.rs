@@ -87,7 +87,7 @@ pub(crate) fn state(database: &DatabaseView<'_>) -> String {
         (format!("It belongs to {holder}"), advice.to_owned())
     } else if database.is_marked_for_drop {
         let state = unfinished_drop::state(is_closed);
-        (state.to_owned(), unfinished_drop::ways_on(&target.name, database.object).join(". "))
+        (state.to_owned(), unfinished_drop::ways_on(database).join(". "))
     } else if database.phase() == Some(DatabasePhase::Available) {
         ("It is Available, so any Tenant can take it with its data".to_owned(), again)
     } else {
