@@ -73,23 +73,17 @@ pub(super) fn suggest_separator(mut error: clap::Error) -> clap::Error {
 }
 
 /// Runs `covenant connect`. Returns only if the program could not be started.
-pub(super) fn run(flags: &Flags) -> ExitCode {
-    let mut command = match prepare(flags) {
-        Ok(command) => command,
-        Err(failure) => {
-            tell(&failure);
-            return failure.code().into();
-        }
-    };
+pub(super) fn run(flags: &Flags) -> Result<ExitCode, Failure> {
+    let mut command = prepare(flags)?;
 
     let error = command.exec();
     let program = hide(&command.get_program().to_string_lossy());
     if error.kind() == io::ErrorKind::NotFound {
         tell(not_found(&program));
-        return PROGRAM_NOT_FOUND.into();
+        return Ok(PROGRAM_NOT_FOUND.into());
     }
     tell(format!("cannot run \"{program}\": {error}; name a program that you may execute"));
-    Code::Unusable.into()
+    Ok(Code::Unusable.into())
 }
 
 /// Builds the program's command. Its environment has the password, so never print it with `Debug`.

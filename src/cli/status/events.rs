@@ -40,7 +40,7 @@ impl Events {
     pub(super) fn read(server: &Server, kind: Kind, namespace: Option<&str>) -> Self {
         let namespace = if kind.namespaced() { namespace } else { Some("default") };
         let place = crate::cli::read_errors::scope(true, namespace);
-        let read = server.events(kind, namespace);
+        let read = server.events_of(kind.as_str(), namespace);
         Self::new(read.map_err(|failure| match failure {
             ReadFailure::Status(401 | 403) => format!("not shown: you may not list events{place}"),
             other => format!("not shown: they cannot be read{place}: {other}"),
@@ -54,7 +54,12 @@ impl Events {
 
     /// Formats an object's latest Events, oldest first, under a heading. Empty if there are none.
     pub(super) fn of(&self, kind: Kind, object: &Value, style: Style, now: Timestamp) -> String {
-        section("Events", &lines(kind, object, self.about(object), now), style)
+        let conditions = conditions(object);
+        let events = self.about(object);
+
+        let outcomes = events.iter().zip(resolved::among(kind, object, events));
+        let lines: Vec<_> = outcomes.map(|(event, outcome)| line(event, outcome, &conditions, now)).collect();
+        section("Events", &lines, style)
     }
 
     /// Like [`Self::of`], but only with the Warnings that are neither resolved nor shown by a condition.
@@ -75,13 +80,6 @@ impl Events {
     fn about(&self, object: &Value) -> &[Value] {
         self.0.as_ref().ok().and_then(|by_uid| by_uid.get(uid(object))).map_or(&[], Vec::as_slice)
     }
-}
-
-/// Formats each of an object's `events`.
-fn lines(kind: Kind, object: &Value, events: &[Value], now: Timestamp) -> Vec<String> {
-    let conditions = conditions(object);
-    let outcomes = resolved::among(kind, object, events);
-    events.iter().zip(outcomes).map(|(event, outcome)| line(event, outcome, &conditions, now)).collect()
 }
 
 /// Formats the last of `lines` under a heading. Empty if there are none.

@@ -77,7 +77,7 @@ impl Survey {
 
 /// An object without a creation time counts as old.
 pub(super) fn created(object: &Value) -> Timestamp {
-    time_at(object, "/metadata/creationTimestamp").unwrap_or(Timestamp::MIN)
+    text_at(object, "/metadata/creationTimestamp").parse().unwrap_or(Timestamp::MIN)
 }
 
 /// The kind and name of each owner.
@@ -94,10 +94,6 @@ fn is_run_for(pod: &Value, workload: &EffectiveWorkload<'_>) -> bool {
 
 pub(super) fn has_ended(pod: &Value) -> bool {
     matches!(text_at(pod, "/status/phase"), "Succeeded" | "Failed")
-}
-
-fn time_at(object: &Value, pointer: &str) -> Option<Timestamp> {
-    text_at(object, pointer).parse().ok()
 }
 
 #[cfg(test)]
