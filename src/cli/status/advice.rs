@@ -130,11 +130,7 @@ pub(super) fn of_pods(namespace: &str, workloads: &[WorkloadStatus]) -> Vec<Prob
             reason: reason.to_string(),
             counts_for_ready: false,
             faults: workloads.iter().map(ToString::to_string).collect(),
-            remedy: if step.is_empty() {
-                None
-            } else {
-                Some(Remedy { step, command, is_in_messages: false })
-            },
+            remedy: (!step.is_empty()).then_some(Remedy { step, command, is_in_messages: false }),
         };
 
         let (managed, plain): (Vec<_>, Vec<_>) = workloads

@@ -195,10 +195,7 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
 
     let namespace = object.pointer("/metadata/namespace").and_then(Value::as_str).unwrap_or("default");
     for type_ in TRUE_WHEN_WRONG {
-        let Some(condition) = Condition::find(conditions, type_.as_str()) else {
-            continue;
-        };
-        if condition.status == ConditionStatus::True {
+        if let Some(condition) = Condition::find_true(conditions, type_) {
             problems.push(Problem {
                 condition: condition.type_.clone(),
                 status: condition.status,
