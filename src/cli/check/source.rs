@@ -65,8 +65,9 @@ impl Source {
 
     /// Whether both roots have an object with a result or a fact, but with different content.
     pub(crate) fn contradicts(&self, other: &Self) -> bool {
-        let own: HashMap<&Identity, _> = self.manifests.iter().map(|it| (&it.identity, &it.node)).collect();
+        let own: HashMap<&Identity, _> = self.manifests.iter().map(|it| (&it.identity, it)).collect();
         let mut compared = other.manifests.iter().filter(|it| it.is_indexed() && !it.is_skipped);
-        compared.any(|it| own.get(&it.identity).is_some_and(|node| **node != it.node))
+        compared
+            .any(|it| own.get(&it.identity).is_some_and(|own| own.node != it.node || own.makers != it.makers))
     }
 }

@@ -113,10 +113,8 @@ impl ProblemKind {
 
     /// Whether the step is valid, but Covenant cannot run it. The build may then lack objects that the real tools produce.
     pub(super) fn is_unsupported(self) -> bool {
-        matches!(
-            self,
-            Self::Remote | Self::Chart | Self::Plugin | Self::Selection | Self::Encrypted | Self::MayFail
-        ) || self.is_of_replacements()
+        matches!(self, Self::Remote | Self::Chart | Self::Plugin | Self::Selection | Self::Encrypted)
+            || self.is_of_replacements()
             || self.is_of_chart()
     }
 
@@ -148,7 +146,7 @@ impl ProblemKind {
 
     /// Whether a kustomization with this problem counts as broken.
     pub(super) fn is_fatal(self) -> bool {
-        !self.is_unsupported() && !self.is_of_patch()
+        !self.is_unsupported() && !self.is_of_patch() && self != Self::MayFail
     }
 
     pub(crate) const fn is_of_patch(self) -> bool {

@@ -170,6 +170,7 @@ impl Facts {
         if !is_known && user.uses.is_empty() {
             if source == Source::Input {
                 self.users.by_identity.remove(&identity);
+                self.users.pods.remove(&identity);
             }
             return Collected::default();
         }

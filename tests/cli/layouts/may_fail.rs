@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::deployers::{bootstrap, local, local_flux};
+use super::deployers::{REPOSITORY, bootstrap, local, local_flux};
 use super::estate::{kustomized, manifest, workload};
 use super::{READY, UNKNOWN, deploy, whole, without_token};
 use crate::repository::Repository;
@@ -29,7 +29,11 @@ fn a_variable_without_post_build_allows_no_fine() {
 fn a_variable_without_post_build_excuses_no_missing_key() {
     let repository = with_variable(without_token());
     for command in ["scan", "check"] {
-        repository.run(&[command, "."]).assert_code(1).assert_prints("token");
+        repository
+            .run(&[command, "."])
+            .assert_code(1)
+            .assert_prints("token")
+            .assert_stdout_lacks("as warnings");
     }
 }
 
@@ -44,8 +48,26 @@ fn a_file_that_flux_ignores_by_default_fails_the_build_only_if_the_source_is_kno
     repository.run(&["scan", "."]).assert_code(0).assert_prints("Flux ignores such a file by default");
     assert_eq!(repository.checked(&["."]), [UNKNOWN]);
 
-    repository.files(&bootstrap("cluster"));
+    let sync = json!({"spec": {"sync": {"kind": "GitRepository", "url": REPOSITORY, "path": "web"}}});
+    repository.folder(
+        "cluster",
+        &[manifest("fluxcd.controlplane.io/v1", "FluxInstance", "flux", "flux-system", sync)],
+    );
     repository.run(&["scan", "."]).assert_code(2).assert_prints("Flux ignores such a file by default");
+
+    repository.folder("cluster", &[local_flux("web", "web")]).files(&bootstrap("cluster"));
+    repository.run(&["scan", "."]).assert_code(2).assert_prints("Flux ignores such a file by default");
+}
+
+#[test]
+fn such_a_file_excuses_no_other_failure() {
+    let generator = json!({"configMapGenerator": [{"name": "logo", "files": ["logo.png"]}]});
+    let mut files =
+        kustomized("web", &[workload("shop", "shop"), vec![whole(), whole()]].concat(), generator);
+    files.insert("web/logo.png".to_owned(), "picture".to_owned());
+    let repository = Repository::with_layout("two-failures", &files);
+
+    repository.folder("cluster", &[local_flux("web", "web")]).run(&["scan", "."]).assert_code(2);
 }
 
 #[test]

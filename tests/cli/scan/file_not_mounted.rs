@@ -32,6 +32,17 @@ fn path_into_a_mount_must_name_one_of_its_files() {
 }
 
 #[test]
+fn a_replaced_definition_gets_no_warning() {
+    let volume = json!({"secretName": "gcp", "items": [{"key": "key.json", "path": "renamed.json"}]});
+    let replaced = mounting_keys(volume, json!({"args": ["/etc/app/key.json"]}));
+    let mut last = replaced.clone();
+    last["spec"] = json!({});
+
+    let findings = found(&[], &[external("gcp", "key.json", json!({})), replaced, last]);
+    assert!(!findings.contains("FileNotMounted"), "{findings}");
+}
+
+#[test]
 fn volume_that_a_path_names_must_be_mounted() {
     let found_with = |path: &str, mounts: Value| {
         let container = json!({"name": "app", "args": [format!("--cert={path}")], "volumeMounts": mounts});

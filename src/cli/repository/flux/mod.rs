@@ -120,8 +120,9 @@ fn read_kustomization(reader: &mut Reader<'_, '_>, object: &Resource, settings: 
     reader.skip_unknown(settings.get("postBuild"), "spec.postBuild", POST_BUILD);
 
     let source = settings.get("sourceRef");
-    let kind = source.or(object.node.field(&["spec", "sync"])).map_or_default(|it| it.text_at(&["kind"]));
-    let packing = source.and_then(|reference| reader.origins.packing_of(reference)).cloned();
+    let sync = object.node.field(&["spec", "sync"]);
+    let kind = source.or(sync).map_or_default(|it| it.text_at(&["kind"]));
+    let packing = source.and_then(|reference| reader.origins.packing_of(reference)).or(sync).cloned();
     let method = Method::Flux(Flux {
         edits: reader.edits(settings, &EDITS, &folder),
         variables: settings.get("postBuild").and_then(|post_build| {

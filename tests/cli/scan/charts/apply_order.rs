@@ -2,6 +2,7 @@
 
 use harness::assert_contains;
 
+use super::deployed::helm_release;
 use super::{Report, Repository, application, external};
 
 const LATE: &str = "MakerTooLate";
@@ -74,6 +75,20 @@ fn each_installer_has_its_own_order() {
                 .collect::<String>()
         });
         assert_eq!(&found, expected, "{case:?}");
+    }
+}
+
+#[test]
+fn a_release_without_hooks_does_not_stand_for_one_with_hooks() {
+    let repository = Repository::for_helm("two-installers");
+    let objects = workload("Job/z", PRE, "name: db, key: pin") + &secret("db", "", "pin");
+    repository.chart("web", "").file("web/templates/all.yaml", &objects);
+
+    for settings in [["install: {disableHooks: true}", ""], ["", "install: {disableHooks: true}"]] {
+        for (cluster, more) in ["dev", "prod"].into_iter().zip(settings) {
+            repository.file(&format!("clusters/{cluster}/web.yaml"), &helm_release("web", "", more));
+        }
+        assert_contains(&repository.scan_with_helm(&[]).findings().concat(), &[LATE]);
     }
 }
 
