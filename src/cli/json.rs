@@ -5,10 +5,11 @@ use serde_json::Value;
 
 use crate::api::conditions::Condition;
 pub(crate) use crate::api::raw::{generation, is_deleting, name_of, namespace_of, resource_version, uid};
+use crate::scan::value_at;
 
 /// The string at a JSON pointer; empty if there is none.
 pub(crate) fn text_at<'a>(value: &'a Value, pointer: &str) -> &'a str {
-    value.pointer(pointer).and_then(Value::as_str).unwrap_or_default()
+    value_at(value, pointer).and_then(Value::as_str).unwrap_or_default()
 }
 
 /// The value of the annotation `name`, even if it is empty.

@@ -51,7 +51,7 @@ pub(crate) use self::estate::Estate;
 pub(crate) use self::evaluate::Evaluated;
 pub(crate) use self::finding::Finding;
 pub use self::finding::ScanReason;
-pub(crate) use self::pointer::{step, steps};
+pub(crate) use self::pointer::{step, steps, value_at};
 pub(crate) use self::similar::without_hash;
 use crate::api::Kind;
 use crate::api::raw::{self, word};
@@ -158,12 +158,12 @@ impl fmt::Display for ObjectRef {
 
 /// The string at a JSON pointer; `None` if it is missing or empty.
 fn word_at<'a>(value: &'a Value, pointer: &str) -> Option<&'a str> {
-    pointer::value_at(value, pointer)?.as_str().filter(|text| !text.is_empty())
+    value_at(value, pointer)?.as_str().filter(|text| !text.is_empty())
 }
 
 /// The items of the list at a JSON pointer.
 fn items_at<'a>(value: &'a Value, pointer: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
-    pointer::value_at(value, pointer).and_then(Value::as_array).into_iter().flatten()
+    value_at(value, pointer).and_then(Value::as_array).into_iter().flatten()
 }
 
 /// The entries of the map at a JSON pointer.
@@ -171,7 +171,7 @@ fn entries_at<'a>(
     value: &'a Value,
     pointer: &str,
 ) -> impl Iterator<Item = (&'a String, &'a Value)> + use<'a> {
-    pointer::value_at(value, pointer).and_then(Value::as_object).into_iter().flatten()
+    value_at(value, pointer).and_then(Value::as_object).into_iter().flatten()
 }
 
 /// The keys of the map at a JSON pointer.
@@ -180,5 +180,5 @@ fn keys_at<'a>(value: &'a Value, pointer: &str) -> impl Iterator<Item = &'a Stri
 }
 
 fn is_true(value: &Value, pointer: &str) -> bool {
-    pointer::value_at(value, pointer) == Some(&Value::Bool(true))
+    value_at(value, pointer) == Some(&Value::Bool(true))
 }

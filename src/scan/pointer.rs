@@ -11,7 +11,7 @@ pub(crate) fn steps(pointer: &str) -> Option<impl Iterator<Item = String>> {
 }
 
 /// Like [`Value::pointer`], which allocates twice for each step. A scan looks up dozens of fields in every object.
-pub(super) fn value_at<'a>(value: &'a Value, pointer: &str) -> Option<&'a Value> {
+pub(crate) fn value_at<'a>(value: &'a Value, pointer: &str) -> Option<&'a Value> {
     if !pointer.starts_with('/') || pointer.contains('~') {
         return value.pointer(pointer);
     }

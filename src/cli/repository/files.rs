@@ -40,6 +40,10 @@ pub trait Files {
     fn is_ignored(&self, _path: &str) -> bool {
         false
     }
+    /// Like [`Self::is_ignored`], for a path that exists.
+    fn is_present_but_ignored(&self, _path: &str) -> bool {
+        false
+    }
     /// Whether `path` is left out by a sparse checkout, or is in a submodule that is not checked out.
     fn is_outside_checkout(&self, _path: &str) -> bool {
         false
@@ -135,6 +139,10 @@ impl Files for WorkTree {
 
     fn is_ignored(&self, path: &str) -> bool {
         self.checkout().is_some_and(|checkout| checkout.ignores(path))
+    }
+
+    fn is_present_but_ignored(&self, path: &str) -> bool {
+        self.checkout().is_some_and(|checkout| checkout.ignores_present(path))
     }
 
     fn is_outside_checkout(&self, path: &str) -> bool {

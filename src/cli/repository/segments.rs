@@ -1,7 +1,7 @@
 //! Joins and splits repository paths as plain strings with `/` separators. The empty string is the top-level folder.
 
 pub(crate) fn join(folder: &str, name: &str) -> String {
-    if folder.is_empty() { name.to_owned() } else { format!("{folder}/{name}") }
+    if folder.is_empty() { name.to_owned() } else { [folder, name].join("/") }
 }
 
 /// Resolves the relative path `written` from `folder` without looking at the files, so that it need not exist. Returns `None`

@@ -71,7 +71,7 @@ impl Artifact<'_> {
         if *is_from_git && loader.paths.resolve("", file).is_ok_and(|(real, _)| real != file) {
             return Some(loader.paths.problem(ProblemKind::Remote, file, LINK));
         }
-        if *is_from_git && loader.paths.files.is_ignored(file) {
+        if *is_from_git && loader.paths.files.is_present_but_ignored(file) {
             return Some(loader.paths.problem(ProblemKind::Remote, file, NOT_IN_GIT));
         }
 

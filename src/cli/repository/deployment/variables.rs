@@ -174,23 +174,29 @@ impl Walk {
             return self.string(variables, node, text, is_item);
         }
 
-        let mut keys = Vec::new();
+        let mut index = 0;
+        let mut new_keys = BTreeMap::new();
         let changed = node.with_children(|child| {
-            let (index, known) = (keys.len(), self.undefined.len());
+            let known = self.undefined.len();
             let key = node.entries().get(index).map(|(key, _)| key);
-            keys.push(key.and_then(|key| self.text(variables, child, key)));
+            new_keys.extend(key.and_then(|key| Some((key, self.text(variables, child, key)?))));
             let changed = self.node(variables, child, key.is_none());
             for (_, field) in self.undefined.iter_mut().skip(known) {
                 field.insert_str(0, &key.map_or_else(|| format!("/{index}"), |key| step(key)));
             }
+            index += 1;
             changed
         });
-        if keys.iter().all(Option::is_none) {
+        if new_keys.is_empty() {
             return changed;
         }
 
-        let entries = changed.as_ref().unwrap_or(node).entries().iter().cloned().zip(keys);
-        Some(node.with_entries(entries.map(|((old, value), new)| (new.map_or(old, Into::into), value))))
+        let entries = changed.as_ref().unwrap_or(node).entries().iter().cloned();
+        Some(
+            node.with_entries(
+                entries.map(|(old, value)| (new_keys.remove(&old).map_or(old, Into::into), value)),
+            ),
+        )
     }
 
     /// Flux writes the object as YAML, substitutes in that text, and parses it again. So a value can lose the quotes of its

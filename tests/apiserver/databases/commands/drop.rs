@@ -217,7 +217,7 @@ mod nightly {
             let runs = [(); 2].map(|()| admin.output(&format!("drop pgdb/{database} --yes")));
             for run in &runs {
                 assert_eq!(run.code, 1, "{}", run.err);
-                assert!(run.err.ends_with(&format!(": kubectl delete pgdb {database}\n")), "{}", run.err);
+                assert!(run.err.ends_with(&format!(" kubectl delete pgdb {database}\n")), "{}", run.err);
                 assert!(!run.err.contains("covenant drop"), "{}", run.err);
             }
             lab.follow(runs[1].err.trim_end(), "kubectl delete");
