@@ -220,7 +220,7 @@ mod nightly {
                 assert!(run.err.ends_with(&format!(" kubectl delete pgdb {database}\n")), "{}", run.err);
                 assert!(!run.err.contains("covenant drop"), "{}", run.err);
             }
-            lab.follow(runs[1].err.trim_end(), "kubectl delete");
+            lab.run_command(runs[1].err.lines().last().unwrap());
             assert!(lab.find(DATABASE, database).is_none());
         }
 
