@@ -1,5 +1,6 @@
 //! Indexes the manifests of all roots by the keys under which an evaluation looks them up.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::rc::Rc;
 
@@ -52,6 +53,15 @@ pub(crate) enum Key {
     Claim(Kind, world::Key),
 }
 
+/// The objects that have one key.
+#[derive(Default)]
+struct Holders {
+    /// Sorted.
+    ids: Vec<ObjectId>,
+    /// See [`Index::are_versions`].
+    are_versions: OnceCell<bool>,
+}
+
 #[derive(Default)]
 pub(crate) struct Index {
     pub(crate) settings: Settings,
@@ -61,8 +71,7 @@ pub(crate) struct Index {
     pub(crate) previous: Previous,
     /// With `--server`, the Instances, Databases and Tenants of the cluster. The whole input is then for that cluster.
     pub(crate) stored: Option<Objects>,
-    /// Sorted.
-    holders: HashMap<Key, Vec<ObjectId>>,
+    holders: HashMap<Key, Holders>,
     /// The names of the facts, by kind and namespace.
     pub(crate) names: HashMap<String, HashMap<String, Names>>,
     /// What any contract [refers to](referred).
@@ -126,9 +135,10 @@ impl Index {
         }
 
         for key in keys {
-            let holders = self.holders.entry(key).or_insert_with(|| Vec::with_capacity(1));
-            if let Err(position) = holders.binary_search(&id) {
-                holders.insert(position, id);
+            let holders = self.holders.entry(key).or_default();
+            if let Err(position) = holders.ids.binary_search(&id) {
+                holders.ids.insert(position, id);
+                holders.are_versions.take();
             }
         }
     }
@@ -199,12 +209,24 @@ impl Index {
 
     /// The objects of all roots that have `key`, with the index's own copy of that.
     pub(crate) fn holders(&self, key: &Key) -> Option<(&Key, &[ObjectId])> {
-        self.holders.get_key_value(key).map(|(key, holders)| (key, holders.as_slice()))
+        self.holders.get_key_value(key).map(|(key, holders)| (key, holders.ids.as_slice()))
+    }
+
+    /// Whether the holders of `key` are all definitions of one object, and all in overlays.
+    pub(crate) fn are_versions(&self, key: &Key) -> bool {
+        self.holders.get(key).is_some_and(|Holders { ids, are_versions }| {
+            *are_versions.get_or_init(|| {
+                let identity = |id: &ObjectId| &self.manifest(*id).identity;
+                ids.iter().all(|id| {
+                    self.sources[id.root].is_overlay && ids.first().map(identity) == Some(identity(id))
+                })
+            })
+        })
     }
 
     /// Each key with its holders, in any order.
     pub(crate) fn keys(&self) -> impl Iterator<Item = (&Key, &[ObjectId])> {
-        self.holders.iter().map(|(key, holders)| (key, holders.as_slice()))
+        self.holders.iter().map(|(key, holders)| (key, holders.ids.as_slice()))
     }
 
     /// The definitions of the same object in all roots, including `id`.
@@ -217,7 +239,7 @@ impl Index {
     pub(crate) fn creators(&self, secret: &SecretName) -> Vec<ObjectId> {
         let creates =
             |it: &Maker| it.reach == Reach::Namespace && it.role != Role::Merges && it.target() == *secret;
-        let Some(writers) = self.holders.get(&Key::Makers(secret.clone())) else { return Vec::new() };
+        let Some((_, writers)) = self.holders(&Key::Makers(secret.clone())) else { return Vec::new() };
         writers.iter().copied().filter(|id| self.manifest(*id).makers.iter().any(creates)).collect()
     }
 

@@ -152,10 +152,16 @@ impl<'a> View<'a> {
     fn answer(&self, key: &Key) -> Option<(&'a Key, Rc<Answer>)> {
         let (key, holders) = self.index.holders(key)?;
         let mut answers = self.answers.borrow_mut();
-        Some((key, Rc::clone(answers.entry(key).or_insert_with(|| Rc::new(self.select(holders))))))
+        Some((key, Rc::clone(answers.entry(key).or_insert_with(|| Rc::new(self.select(key, holders))))))
     }
 
-    fn select(&self, holders: &[ObjectId]) -> Answer {
+    fn select(&self, key: &Key, holders: &[ObjectId]) -> Answer {
+        // An overlay's own definition replaces all others, and there may be one for each application.
+        let own = self.overlay.map_or_default(|(root, _)| ObjectId::of_root(holders, root));
+        if !own.is_empty() && self.index.are_versions(key) {
+            return Answer { found: own.to_vec(), ..Answer::default() };
+        }
+
         let near = match self.cluster {
             Some(cluster) => {
                 self.index.topology.roots_in(cluster, Presence::AtLeast(Arrival::Possibly), holders)
@@ -164,9 +170,7 @@ impl<'a> View<'a> {
         };
         let (mut found, in_overlays) = match self.overlay {
             None => near.into_iter().partition(|id| !self.index.sources[id.root].is_overlay),
-            Some(overlay @ (root, _)) => {
-                ([&self.beside(overlay, near), ObjectId::of_root(holders, root)].concat(), Vec::new())
-            }
+            Some(overlay) => ([&self.beside(overlay, near), own].concat(), Vec::new()),
         };
 
         found.sort_by_key(|id| {

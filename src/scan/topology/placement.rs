@@ -197,10 +197,13 @@ fn peers(
 
     // For each set of addresses, those of them to which it applies.
     let applications: Vec<_> = addresses.keys().copied().collect();
+    let count = addresses.values().flatten().collect::<BTreeSet<_>>().len();
     let mut groups = BTreeMap::<BTreeSet<&ClusterId>, BTreeSet<&ClusterId>>::new();
     for (&id, own) in &addresses {
         let is_version = |other: &RootId| outlines[id].inventory.is_mostly(&outlines[*other].inventory);
-        let versions = rivals.among(id, &applications).filter(is_version).filter_map(|it| addresses.get(&it));
+        // No rival can add an address to a root that has them all.
+        let candidates = if own.len() < count { applications.as_slice() } else { &[] };
+        let versions = rivals.among(id, candidates).filter(is_version).filter_map(|it| addresses.get(&it));
         groups.entry(versions.flatten().chain(own).collect()).or_default().extend(own);
     }
 
