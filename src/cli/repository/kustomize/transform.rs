@@ -93,8 +93,8 @@ fn add_affix(resource: &mut Resource, affix: &Rc<str>, is_prefix: bool, fields: 
     }
 
     let history = Rc::make_mut(&mut resource.history);
-    let affixes = if is_prefix { &mut history.prefixes } else { &mut history.suffixes };
-    affixes.push(Rc::clone(affix));
+    let earlier = if is_prefix { &mut history.prefixes } else { &mut history.suffixes };
+    earlier.push(Rc::clone(affix));
 }
 
 /// Adds `pairs` to the `labels` or `annotations` of every object.
