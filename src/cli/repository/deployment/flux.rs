@@ -66,7 +66,8 @@ pub(super) fn build(
     }
 
     let written: Vec<_> = build.resources.iter().map(|object| object.node.clone()).collect();
-    let mut failures = flux.variables.as_ref().map_or_default(|it| it.substitute(build, &source.path));
+    let mut failures =
+        flux.variables.as_ref().map_or_default(|it| it.substitute(build, &source.path, &mut shared.scalars));
     for (object, written) in build.resources.iter().zip(&written) {
         failures.extend(dry_run::refusals(object, written, &source.common_metadata));
     }

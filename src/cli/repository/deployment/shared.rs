@@ -6,6 +6,7 @@ use std::collections::hash_map::Entry;
 use super::artifact::Rules;
 use super::output::Output;
 use super::source::{Flux, Method, Source};
+use super::variables::Scalars;
 use crate::cli::input::object::Place;
 use crate::cli::input::yaml::Node;
 
@@ -14,6 +15,7 @@ pub(crate) struct Shared {
     /// The builds by [`key`]. Most are needed once, so a build is kept only from its second use on.
     builds: HashMap<String, Option<Box<Output>>>,
     rules: Rules,
+    pub(super) scalars: Scalars,
 }
 
 impl Shared {

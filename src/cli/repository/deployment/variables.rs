@@ -1,6 +1,6 @@
 //! Substitutes the variables of a Flux Kustomization's `spec.postBuild` into the objects of a build.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::rc::Rc;
 
 use super::envsubst::{self, Variable};
@@ -36,6 +36,11 @@ const NO_YAML: Message = Message::new(
 );
 /// The maximum number of undefined variables that are reported for one object.
 const MAX_UNDEFINED: usize = 256;
+/// The maximum [weight](Node::weight) of a value in [`Scalars`], and the maximum length of its text.
+const MAX_KEPT: usize = 512;
+
+/// Substituted values by their text. Most repeat in each root of an environment.
+pub(super) type Scalars = HashMap<String, Node>;
 
 /// The variables that a Flux Kustomization substitutes, from its `spec.postBuild`.
 pub(crate) struct Variables {
@@ -122,14 +127,20 @@ impl Variables {
     }
 
     /// Substitutes in each object that does not opt out. Returns what makes Flux fail.
-    pub(super) fn substitute(&self, build: &mut Build, cause: &Node) -> BTreeSet<Problem> {
+    pub(super) fn substitute(
+        &self,
+        build: &mut Build,
+        cause: &Node,
+        scalars: &mut Scalars,
+    ) -> BTreeSet<Problem> {
         let is_enabled = |object: &&mut Resource| {
             ["labels", "annotations"]
                 .iter()
                 .all(|map| object.node.text_at(&["metadata", map, SUBSTITUTE]) != "disabled")
         };
 
-        let mut walk = Walk { failures: self.failures.clone(), ..Walk::default() };
+        let mut walk =
+            Walk { failures: self.failures.clone(), scalars: std::mem::take(scalars), ..Walk::default() };
         for object in build.resources.iter_mut().filter(is_enabled) {
             object.handling.loses_placeholders = has_placeholders_of_tenant(object);
             let changed = walk.node(self, &object.node, false);
@@ -148,6 +159,8 @@ impl Variables {
             object.unknown_variables = std::mem::take(&mut walk.unknown);
         }
 
+        *scalars = walk.scalars;
+
         // If the unread sources are missing or empty, Flux substitutes nothing.
         if self.values.is_empty() && !self.is_complete() {
             reclassify(&mut walk.failures, ProblemKind::Invalid, ProblemKind::MayFail);
@@ -165,6 +178,7 @@ struct Walk {
     failures: BTreeSet<Problem>,
     /// By how much the objects have grown, as by [`Node::weight`].
     growth: usize,
+    scalars: Scalars,
 }
 
 impl Walk {
@@ -212,8 +226,7 @@ impl Walk {
 
         let scalar = self.text(variables, node, &as_yaml(text))?;
         let document = format!("{} {scalar}\n", if is_item { "-" } else { "key:" });
-        let parsed = yaml::trees(&document, None).next().and_then(|(_, tree)| tree.ok());
-        let Some(value) = parsed.as_ref().and_then(|tree| tree.node.children().next()) else {
+        let Some(value) = self.parse(document) else {
             // The value of an unknown variable may mend the syntax.
             if !scalar.contains("${") {
                 self.failures.insert(Problem::at(ProblemKind::Invalid, node, NO_YAML));
@@ -224,6 +237,18 @@ impl Walk {
         // A short value with aliases can be large once it is parsed.
         self.growth += value.weight().saturating_sub(node.weight() + scalar.len());
         (self.growth <= MAX_OBJECT_WEIGHT).then(|| node.with_value(value.to_value()))
+    }
+
+    /// The only value in `document`.
+    fn parse(&mut self, document: String) -> Option<Node> {
+        if let Some(known) = self.scalars.get(&document) {
+            return Some(known.clone());
+        }
+        let value = yaml::trees(&document, None).next()?.1.ok()?.node.children().next()?.clone();
+        if document.len().max(value.weight()) <= MAX_KEPT {
+            self.scalars.insert(document, value.clone());
+        }
+        Some(value)
     }
 
     /// Substitutes in `text`, which is the key or the value of `node`. Returns `None` if it stays as it is.

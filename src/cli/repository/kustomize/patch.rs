@@ -102,9 +102,9 @@ impl Builder<'_> {
                 // Only in this field does kustomize trim a patch, so that a tab on its last line does no harm.
                 let written = text.text_at(&[]);
                 let text = text.with_text(if field == "patches" { written.trim_end() } else { written });
-                let parsed = Parsed::inline_as(&text, dialect);
+                let parsed = self.loader.parse_inline(&text, dialect);
                 build.problems.extend(parsed.problems.iter().cloned());
-                Some(Rc::new(parsed))
+                Some(parsed)
             }
         };
 
