@@ -217,7 +217,8 @@ mod nightly {
             let runs = [(); 2].map(|()| admin.output(&format!("drop pgdb/{database} --yes")));
             for run in &runs {
                 assert_eq!(run.code, 1, "{}", run.err);
-                assert!(run.err.ends_with(&format!(" kubectl delete pgdb {database}\n")), "{}", run.err);
+                let last_step = format!(":\n    kubectl delete pgdb {database}\n");
+                assert!(run.err.ends_with(&last_step), "{}", run.err);
                 assert!(!run.err.contains("covenant drop"), "{}", run.err);
             }
             lab.run_command(runs[1].err.lines().last().unwrap());
