@@ -54,6 +54,7 @@ impl<'a> Snapshots<'a> {
             (r"(?m)^  (Events|Warnings).*\n(    .*\n)*", ""),
             (r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", "0b5c3e1a-7d42-4f6e-9a10-3c8d2e5f7b91"),
             (r"\d{4}-\d\d-\d\dT[\d:.]+Z", "2027-01-09T09:00:00Z"),
+            (r"version: \d+\.\d+", "version: 18.6"),
             (r"\b\d+[sm](,| ago|\)| {2,}|\n)", "5s$1"),
         ] {
             text = Regex::new(pattern).unwrap().replace_all(&text, replacement).into_owned();
