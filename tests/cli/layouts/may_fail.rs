@@ -37,6 +37,15 @@ fn a_variable_without_post_build_excuses_no_missing_key() {
     }
 }
 
+/// A FluxInstance that deploys the folder `web`, and patches its own objects of `kind`.
+fn instance_with_patch(kind: &str, patch: &str) -> Value {
+    let spec = json!({"spec": {
+        "sync": {"kind": "GitRepository", "url": REPOSITORY, "path": "web"},
+        "kustomize": {"patches": [{"target": {"kind": kind}, "patch": patch}]},
+    }});
+    manifest("fluxcd.controlplane.io/v1", "FluxInstance", "flux", "flux-system", spec)
+}
+
 #[test]
 fn a_file_that_flux_ignores_by_default_fails_the_build_only_if_the_source_is_known() {
     let generator = json!({"configMapGenerator": [{"name": "logo", "files": ["logo.png"]}]});
@@ -48,11 +57,13 @@ fn a_file_that_flux_ignores_by_default_fails_the_build_only_if_the_source_is_kno
     repository.run(&["scan", "."]).assert_code(0).assert_prints("Flux ignores such a file by default");
     assert_eq!(repository.checked(&["."]), [UNKNOWN]);
 
-    let sync = json!({"spec": {"sync": {"kind": "GitRepository", "url": REPOSITORY, "path": "web"}}});
-    repository.folder(
-        "cluster",
-        &[manifest("fluxcd.controlplane.io/v1", "FluxInstance", "flux", "flux-system", sync)],
-    );
+    let keep = "[{op: add, path: /spec/ignore, value: '!*.png'}]";
+    repository.folder("cluster", &[instance_with_patch("GitRepository", keep)]);
+    repository.run(&["scan", "."]).assert_code(0).assert_prints("Flux ignores such a file by default");
+    assert_eq!(repository.checked(&["."]), [UNKNOWN]);
+
+    let scale = "[{op: add, path: /spec/replicas, value: 2}]";
+    repository.folder("cluster", &[instance_with_patch("Deployment", scale)]);
     repository.run(&["scan", "."]).assert_code(2).assert_prints("Flux ignores such a file by default");
 
     repository.folder("cluster", &[local_flux("web", "web")]).files(&bootstrap("cluster"));

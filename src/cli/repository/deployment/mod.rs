@@ -23,7 +23,7 @@ mod written;
 pub(crate) use artifact::Packing;
 pub(crate) use directory::Directory;
 pub(crate) use lookup::{describe, sibling, stated};
-pub(crate) use origins::{Located, Origin, Origins};
+pub(crate) use origins::{BOOTSTRAP, Located, Origin, Origins};
 pub(crate) use output::Output;
 pub(crate) use reader::Reader;
 pub(crate) use shared::Shared;

@@ -13,7 +13,7 @@ use crate::cli::repository::resource::Resource;
 use crate::cli::repository::segments::join;
 
 /// The name of the source that `flux bootstrap` creates for the repository that it is run on.
-const BOOTSTRAP: &str = "flux-system";
+pub(crate) const BOOTSTRAP: &str = "flux-system";
 
 /// The repository that a path belongs to.
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -78,8 +78,11 @@ impl Origins {
             *known = None;
         }
 
+        // A FluxInstance can set its source's `ignore` only with a patch, which is not followed.
+        let mut patches = object.node.items_at(&["spec", "kustomize", "patches"]).iter();
+        let is_patched = patches.any(|it| it.text_at(&["patch"]).contains("ignore"));
         let known = self.packings.entry(name.to_owned()).or_insert_with(|| Some(spec.clone()));
-        if known.as_ref().is_some_and(|known| known.get("ignore") != spec.get("ignore")) {
+        if is_patched || known.as_ref().is_some_and(|known| known.get("ignore") != spec.get("ignore")) {
             *known = None;
         }
     }
@@ -103,12 +106,9 @@ impl Origins {
         }
     }
 
-    /// Returns the `spec` of the GitRepository that a `sourceRef` refers to, if all with that name agree on its `ignore`.
-    pub(crate) fn packing_of(&self, reference: &Node) -> Option<&Node> {
-        if reference.text_at(&["kind"]) != "GitRepository" {
-            return None;
-        }
-        self.packings.get(reference.text_at(&["name"]))?.as_ref()
+    /// Returns the `spec` of the GitRepository `name`, if all with that name agree on its `ignore`.
+    pub(crate) fn packing_of(&self, name: &str) -> Option<&Node> {
+        self.packings.get(name)?.as_ref()
     }
 
     /// Returns the tag or commit of the GitRepository that a `sourceRef` refers to, if all with that name agree on it.

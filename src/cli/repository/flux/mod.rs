@@ -4,7 +4,9 @@ mod release;
 mod source_path;
 
 use self::source_path::within_source;
-use super::deployment::{Flux, Method, Origin, Origins, Packing, Reader, Source, Variables, fields};
+use super::deployment::{
+    BOOTSTRAP, Flux, Method, Origin, Origins, Packing, Reader, Source, Variables, fields,
+};
 use super::resource::Resource;
 use crate::cli::input::yaml::Node;
 use crate::scan::handling::Handling;
@@ -121,15 +123,16 @@ fn read_kustomization(reader: &mut Reader<'_, '_>, object: &Resource, settings: 
 
     let source = settings.get("sourceRef");
     let sync = object.node.field(&["spec", "sync"]);
-    let kind = source.or(sync).map_or_default(|it| it.text_at(&["kind"]));
-    let packing = source.and_then(|reference| reader.origins.packing_of(reference)).or(sync).cloned();
+    let is_from_git = source.or(sync).is_some_and(|it| it.text_at(&["kind"]) == "GitRepository");
+    let name = source.map_or(BOOTSTRAP, |it| it.text_at(&["name"]));
+    let packing = reader.origins.packing_of(name).filter(|_| is_from_git).cloned();
     let method = Method::Flux(Flux {
         edits: reader.edits(settings, &EDITS, &folder),
         variables: settings.get("postBuild").and_then(|post_build| {
             Variables::new(post_build, object, &reader.holder.resources, reader.written)
         }),
         packing: Packing {
-            is_from_git: kind == "GitRepository",
+            is_from_git,
             is_known: packing.is_some(),
             ignore: packing.and_then(|spec| spec.get("ignore").cloned()),
         },
