@@ -136,32 +136,36 @@ fn define_without_status(cluster: &Cluster, plural: &str) {
     });
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_standby_is_ready_only_with_current_crds() {
-    let leader = Controller::start("leader", &[]);
-    leader.ready();
-    for plural in ["secretcontracts", "postgresqldatabases"] {
-        define_without_status(cluster(), plural);
-        let standby = Controller::start("standby", &[]);
-        wait_until("it has read the Lease", || standby.http("/readyz/election").code == 200);
-        until_check_fails(&standby, "definitions", &format!("{plural} is from another version"));
-        assert_eq!(standby.http("/readyz").code, 503);
+mod nightly {
+    use super::*;
 
-        define(cluster(), &shipped(plural));
-        standby.ready();
-        assert_eq!(standby.stop(), Some(0));
+    #[test]
+    #[ignore = "slow"]
+    fn the_webhook_gets_its_certificate_while_the_crds_are_old() {
+        let setup = CertificateSetup::new();
+        setup.apply_configuration();
+        define_without_status(setup.cluster, "secretcontracts");
+        setup.start_controller(&["--certificates=self-managed"]);
+        setup.cluster.wait_for("secret", SYSTEM, LEAF, |secret| {
+            secret["data"]["tls.crt"].as_str().is_some_and(|certificate| !certificate.is_empty())
+        });
     }
-}
 
-#[test]
-#[ignore = "slow"]
-fn the_webhook_gets_its_certificate_while_the_crds_are_old() {
-    let setup = CertificateSetup::new();
-    setup.apply_configuration();
-    define_without_status(setup.cluster, "secretcontracts");
-    setup.start_controller(&["--certificates=self-managed"]);
-    setup.cluster.wait_for("secret", SYSTEM, LEAF, |secret| {
-        secret["data"]["tls.crt"].as_str().is_some_and(|certificate| !certificate.is_empty())
-    });
+    #[test]
+    #[ignore = "slow"]
+    fn a_standby_is_ready_only_with_current_crds() {
+        let leader = Controller::start("leader", &[]);
+        leader.ready();
+        for plural in ["secretcontracts", "postgresqldatabases"] {
+            define_without_status(cluster(), plural);
+            let standby = Controller::start("standby", &[]);
+            wait_until("it has read the Lease", || standby.http("/readyz/election").code == 200);
+            until_check_fails(&standby, "definitions", &format!("{plural} is from another version"));
+            assert_eq!(standby.http("/readyz").code, 503);
+
+            define(cluster(), &shipped(plural));
+            standby.ready();
+            assert_eq!(standby.stop(), Some(0));
+        }
+    }
 }

@@ -94,24 +94,28 @@ fn no_login_is_tested_if_the_look_at_the_locks_loses_its_session() {
     assert!(versions.iter().any(|version| messages(version).contains("postponed: cannot read the locks")));
 }
 
-#[test]
-#[ignore = "slow"]
-fn an_instance_that_connects_to_template1_gets_a_note() {
-    let world = World::new("in-template");
-    let set_database =
-        |name: &str| world.patch_spec(INSTANCE, "main", &json!({"endpoint": {"database": name}}));
-    let session = world.open_session(&world.administrator(), "template1", "SELECT 1");
+mod nightly {
+    use super::*;
 
-    set_database("template1");
+    #[test]
+    #[ignore = "slow"]
+    fn an_instance_that_connects_to_template1_gets_a_note() {
+        let world = World::new("in-template");
+        let set_database =
+            |name: &str| world.patch_spec(INSTANCE, "main", &json!({"endpoint": {"database": name}}));
+        let session = world.open_session(&world.administrator(), "template1", "SELECT 1");
 
-    let message = world.until_message(INSTANCE, "main", "spec.endpoint.database is template1");
-    assert!(!message.contains("REVOKE"), "{message}");
-    world.lab.until_reason(INSTANCE, "main", "Ready");
+        set_database("template1");
 
-    drop(session);
-    set_database("postgres");
-    world.lab.until(INSTANCE, "main", "without the note", |instance| {
-        !messages(instance).contains("endpoint.database")
-    });
-    world.tenant("shop", &new_database());
+        let message = world.until_message(INSTANCE, "main", "spec.endpoint.database is template1");
+        assert!(!message.contains("REVOKE"), "{message}");
+        world.lab.until_reason(INSTANCE, "main", "Ready");
+
+        drop(session);
+        set_database("postgres");
+        world.lab.until(INSTANCE, "main", "without the note", |instance| {
+            !messages(instance).contains("endpoint.database")
+        });
+        world.tenant("shop", &new_database());
+    }
 }

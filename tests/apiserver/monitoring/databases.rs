@@ -103,20 +103,6 @@ fn every_change_is_counted_and_the_main_ones_are_events() {
 
 #[test]
 #[ignore = "slow"]
-fn a_rotation_that_waits_has_a_gauge_until_it_is_complete() {
-    let measured = Measured::new("gauge");
-    let (world, series) =
-        (&measured.world, r#"covenant_oldest_rotation_start_timestamp_seconds{reason="PodsOutdated"}"#);
-    world.tenant("shop", &harness::world::team::rotating_database());
-    world.create_pod("api", &["uri"]);
-    world.annotate(TENANT, "shop", "rotate", "1");
-    measured.until_counted(series);
-    world.delete_pod("api");
-    wait_until("the series is gone", || measured.value(series) == 0);
-}
-
-#[test]
-#[ignore = "slow"]
 fn ca_expiry_and_pending_revocation_have_gauges() {
     let measured = Measured::new("on-call");
     let world = &measured.world;
@@ -145,25 +131,43 @@ fn a_failed_reconcile_is_counted_and_retried() {
     );
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_rotation_waits_for_a_stopped_server_without_a_busy_loop() {
-    let measured = Measured::new("overdue");
-    let (world, lab) = (&measured.world, &measured.world.lab);
-    lab.database("free");
-    lab.until_reason(DATABASE, "free", "Available");
+mod nightly {
+    use super::*;
 
-    world.server.stop().unwrap();
-    world.annotate(DATABASE, "free", "rotate", "1");
-    lab.until_reason(INSTANCE, "main", "ServerUnreachable");
-    measured.until_counted(r#"covenant_not_ready{kind="PostgreSQLInstance",reason="ServerUnreachable"}"#);
+    #[test]
+    #[ignore = "slow"]
+    fn a_rotation_that_waits_has_a_gauge_until_it_is_complete() {
+        let measured = Measured::new("gauge");
+        let (world, series) =
+            (&measured.world, r#"covenant_oldest_rotation_start_timestamp_seconds{reason="PodsOutdated"}"#);
+        world.tenant("shop", &harness::world::team::rotating_database());
+        world.create_pod("api", &["uri"]);
+        world.annotate(TENANT, "shop", "rotate", "1");
+        measured.until_counted(series);
+        world.delete_pod("api");
+        wait_until("the series is gone", || measured.value(series) == 0);
+    }
 
-    let reconciles = || measured.value(r#"covenant_reconcile_seconds_count{kind="PostgreSQLDatabase"}"#);
-    let before = reconciles();
-    std::thread::sleep(Duration::from_secs(3));
-    let since = reconciles() - before;
-    assert!(before > 0 && since < 30, "{since} reconciles in three seconds");
+    #[test]
+    #[ignore = "slow"]
+    fn a_rotation_waits_for_a_stopped_server_without_a_busy_loop() {
+        let measured = Measured::new("overdue");
+        let (world, lab) = (&measured.world, &measured.world.lab);
+        lab.database("free");
+        lab.until_reason(DATABASE, "free", "Available");
 
-    world.server.restart().unwrap();
-    lab.until(DATABASE, "free", "rotated", |database| database["status"]["rotation"] == "1");
+        world.server.stop().unwrap();
+        world.annotate(DATABASE, "free", "rotate", "1");
+        lab.until_reason(INSTANCE, "main", "ServerUnreachable");
+        measured.until_counted(r#"covenant_not_ready{kind="PostgreSQLInstance",reason="ServerUnreachable"}"#);
+
+        let reconciles = || measured.value(r#"covenant_reconcile_seconds_count{kind="PostgreSQLDatabase"}"#);
+        let before = reconciles();
+        std::thread::sleep(Duration::from_secs(3));
+        let since = reconciles() - before;
+        assert!(before > 0 && since < 30, "{since} reconciles in three seconds");
+
+        world.server.restart().unwrap();
+        lab.until(DATABASE, "free", "rotated", |database| database["status"]["rotation"] == "1");
+    }
 }

@@ -206,36 +206,6 @@ fn a_token_is_renewed_and_replaced_when_it_has_expired_or_was_revoked() {
 
 #[test]
 #[ignore = "slow"]
-fn standby_forwards_requests_or_the_error_says_it_does_not() {
-    let raft = r#"storage "raft" { path = "FOLDER" }"#;
-    let (bench, standby) = (Bench::new(raft), Vault::launch(raft));
-    let proxy = VaultProxy::start(&standby);
-    let store = bench.store(&[&proxy.flag]);
-    unavailable(bench.read(&store), "(503");
-
-    let leader = format!("http://127.0.0.1:{}", bench.vault.plain_port);
-    standby.post("sys/storage/raft/join", &json!({"leader_api_addr": leader}));
-    standby.post("sys/unseal", &json!({"key": bench.vault.unseal_key}));
-    standby.until("sys/health", 429);
-    assert_eq!(eventually("the standby forwards", || bench.read(&store).ok()), None);
-    bench.create(&store).unwrap();
-    assert_eq!(bench.vault.get(DATA)["data"]["password"], "canary");
-
-    proxy.forbid_forwarding();
-    let remedy = "this standby does not forward requests";
-    let other = Owner { name: "goods", uid: "not-forwarded" };
-    unavailable(bench.runtime.block_on(store.create(&other, &credential("canary"))).map(drop), remedy);
-    assert!(bench.vault.get("secret/data/covenant/not-forwarded").is_null());
-
-    // Vault's standbys refuse a read too. OpenBao's answer it from their own copy, which may lag.
-    match eventually("the standby answers", || bench.read(&store).transpose()) {
-        Ok(found) => assert_eq!(found, credential("canary")),
-        error => unavailable(error, remedy),
-    }
-}
-
-#[test]
-#[ignore = "slow"]
 fn entries_stored_by_an_earlier_build_are_still_read() {
     let released: serde_json::Value = serde_json::from_str(include_str!("3bbf7ba.json")).unwrap();
     let bench = Bench::new(IN_MEMORY);
@@ -257,14 +227,49 @@ fn entries_stored_by_an_earlier_build_are_still_read() {
     }
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_self_signed_certificate_works_unless_it_is_marked_as_a_ca() {
-    const REMEDY: &str = "basicConstraints=CA:FALSE";
-    let bench = Bench::new(IN_MEMORY);
-    let read = || bench.read(&bench.store(&[&format!("--openbao-ca-file={}", bench.vault.file("tls.crt"))]));
-    bench.vault.self_sign("basicConstraints=CA:TRUE");
-    eventually("the remedy is named", || read().err().filter(|error| error.to_string().contains(REMEDY)));
-    bench.vault.self_sign(REMEDY);
-    eventually("it is accepted", || read().ok());
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn standby_forwards_requests_or_the_error_says_it_does_not() {
+        let raft = r#"storage "raft" { path = "FOLDER" }"#;
+        let (bench, standby) = (Bench::new(raft), Vault::launch(raft));
+        let proxy = VaultProxy::start(&standby);
+        let store = bench.store(&[&proxy.flag]);
+        unavailable(bench.read(&store), "(503");
+
+        let leader = format!("http://127.0.0.1:{}", bench.vault.plain_port);
+        standby.post("sys/storage/raft/join", &json!({"leader_api_addr": leader}));
+        standby.post("sys/unseal", &json!({"key": bench.vault.unseal_key}));
+        standby.until("sys/health", 429);
+        assert_eq!(eventually("the standby forwards", || bench.read(&store).ok()), None);
+        bench.create(&store).unwrap();
+        assert_eq!(bench.vault.get(DATA)["data"]["password"], "canary");
+
+        proxy.forbid_forwarding();
+        let remedy = "this standby does not forward requests";
+        let other = Owner { name: "goods", uid: "not-forwarded" };
+        unavailable(bench.runtime.block_on(store.create(&other, &credential("canary"))).map(drop), remedy);
+        assert!(bench.vault.get("secret/data/covenant/not-forwarded").is_null());
+
+        // Vault's standbys refuse a read too. OpenBao's answer it from their own copy, which may lag.
+        match eventually("the standby answers", || bench.read(&store).transpose()) {
+            Ok(found) => assert_eq!(found, credential("canary")),
+            error => unavailable(error, remedy),
+        }
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_self_signed_certificate_works_unless_it_is_marked_as_a_ca() {
+        const REMEDY: &str = "basicConstraints=CA:FALSE";
+        let bench = Bench::new(IN_MEMORY);
+        let read =
+            || bench.read(&bench.store(&[&format!("--openbao-ca-file={}", bench.vault.file("tls.crt"))]));
+        bench.vault.self_sign("basicConstraints=CA:TRUE");
+        eventually("the remedy is named", || read().err().filter(|error| error.to_string().contains(REMEDY)));
+        bench.vault.self_sign(REMEDY);
+        eventually("it is accepted", || read().ok());
+    }
 }

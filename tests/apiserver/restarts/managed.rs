@@ -88,17 +88,26 @@ fn a_rollout_of_another_name_keeps_the_wait_from_ending_also_after_an_upgrade() 
     assert_eq!(app.generation(), 2);
 }
 
-#[test]
-#[ignore = "slow"]
-fn the_owner_of_a_workload_is_named_before_and_after_a_change() {
-    let app = Application::with_restart_on_change();
-    let owners = owners("example.com/v1", "Shop", "main");
-    app.cluster.patch("deployment", &app.namespace, "web", &json!({"metadata": {"ownerReferences": owners}}));
-    let _controller = app.start_controller(&app.flags());
-    app.until_message("Note: restartOnChange has no effect, because Shop \"main\" owns the workload");
-    app.assert_advice("through its owner");
+mod nightly {
+    use super::*;
 
-    app.set_key("password", "second");
-    app.until_pods_current("False", "RestartBlocked");
-    app.assert_advice("Shop \"main\"");
+    #[test]
+    #[ignore = "slow"]
+    fn the_owner_of_a_workload_is_named_before_and_after_a_change() {
+        let app = Application::with_restart_on_change();
+        let owners = owners("example.com/v1", "Shop", "main");
+        app.cluster.patch(
+            "deployment",
+            &app.namespace,
+            "web",
+            &json!({"metadata": {"ownerReferences": owners}}),
+        );
+        let _controller = app.start_controller(&app.flags());
+        app.until_message("Note: restartOnChange has no effect, because Shop \"main\" owns the workload");
+        app.assert_advice("through its owner");
+
+        app.set_key("password", "second");
+        app.until_pods_current("False", "RestartBlocked");
+        app.assert_advice("Shop \"main\"");
+    }
 }

@@ -55,14 +55,6 @@ fn the_wait_ends_only_when_a_new_pod_has_stayed_ready() {
     app.status(&["--wait=2m"]).assert_code(0);
 }
 
-#[test]
-#[ignore = "slow"]
-fn the_wait_gives_the_kubelet_time_to_refresh_mounted_files() {
-    for contract in [json!({}), json!({"rotation": {"ignoreKeys": ["password"]}})] {
-        assert_waits_for_mounted_files(&contract);
-    }
-}
-
 fn assert_waits_for_mounted_files(contract: &Value) {
     let app = Application::without_restart_on_change();
     app.change_contract(contract);
@@ -82,40 +74,6 @@ fn assert_waits_for_mounted_files(contract: &Value) {
         run.assert_code(1);
         run.err.contains("may have the old files until 2 minutes after the change").then_some(())
     });
-}
-
-#[test]
-#[ignore = "slow"]
-fn the_wait_for_a_cron_job_ends_with_its_last_old_run() {
-    let app = Application::without_restart_on_change();
-    app.change_contract(
-        &json!({"workloadRefs": [{"apiVersion": "batch/v1", "kind": "CronJob", "name": "web"}]}),
-    );
-    let _controller = Controller::start(&app.namespace, &app.flags());
-    app.status(&["--wait=2m"]).assert_code(0);
-    app.kubectl("create cronjob web --image=web --schedule=@yearly").success();
-    app.status(&["--wait=2m"]).assert_code(0);
-
-    app.kubectl("create job by-hand --from=cronjob/web").success();
-    let old = app.until_pending_pod();
-    app.report(&old, &json!({"running": {"startedAt": LONG_AGO}}));
-    app.write(&json!({"stringData": {"password": "second"}}));
-    let name = old["metadata"]["name"].as_str().unwrap();
-    app.assert_waits_for(&format!("/web has the Pod {name}, which may still run with the old Secret"));
-
-    next_second();
-    app.kubectl("create job later --from=cronjob/web").success();
-    app.until_pending_pod();
-    app.cluster.patch(
-        "pod",
-        &app.namespace,
-        &format!("{name}/status"),
-        &json!({"status": {"phase": "Succeeded"}}),
-    );
-    app.status(&["--wait=2m"]).assert_code(0);
-
-    app.write(&json!({"metadata": {"labels": {"release": "2"}}}));
-    app.status(&["--wait=0s"]).assert_code(0);
 }
 
 #[test]
@@ -158,24 +116,6 @@ fn a_key_that_only_a_job_takes_is_awaited_and_restarts_nothing() {
     app.assert_waits_for("/migrate has the Pod");
     assert!(status["content"]["changedTime"].is_null(), "{status:#}");
     assert_eq!(status["workloads"][0]["reason"], "AllPodsCurrent");
-}
-
-#[test]
-#[ignore = "slow"]
-fn the_recipe_of_a_rotation_does_not_wait_for_pods_that_are_older_than_the_contract() {
-    let app = Application::restartable();
-    let _controller = Controller::start(&app.namespace, &app.flags());
-    let recipe = blocks(include_str!("../../../docs/databases/rotate.md"));
-    let step =
-        recipe.iter().find_map(|(_, text)| text.strip_prefix("kubectl apply -f orders-contract.yaml\n"));
-
-    for line in step.unwrap().replace("orders", "web").replace('\'', "").lines() {
-        app.kubectl(line.strip_prefix("kubectl ").unwrap()).success();
-    }
-
-    app.assert_waits_for("Pods started before the Secret was written");
-    let status = app.write(&json!({"stringData": {"password": "second"}}));
-    assert_eq!(status["content"]["restarts"], true, "the first rotation is a change");
 }
 
 #[test]
@@ -244,5 +184,69 @@ fn status_fails_for_a_blocked_restart_and_for_a_secret_that_no_controller_has_se
     app.kubectl("delete secret web").success();
     for run in [app.status(&[]), list()] {
         run.assert_code(1).assert_stderr_has("has not seen the latest Secret version");
+    }
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_recipe_of_a_rotation_does_not_wait_for_pods_that_are_older_than_the_contract() {
+        let app = Application::restartable();
+        let _controller = Controller::start(&app.namespace, &app.flags());
+        let recipe = blocks(include_str!("../../../docs/databases/rotate.md"));
+        let step =
+            recipe.iter().find_map(|(_, text)| text.strip_prefix("kubectl apply -f orders-contract.yaml\n"));
+
+        for line in step.unwrap().replace("orders", "web").replace('\'', "").lines() {
+            app.kubectl(line.strip_prefix("kubectl ").unwrap()).success();
+        }
+
+        app.assert_waits_for("Pods started before the Secret was written");
+        let status = app.write(&json!({"stringData": {"password": "second"}}));
+        assert_eq!(status["content"]["restarts"], true, "the first rotation is a change");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_wait_for_a_cron_job_ends_with_its_last_old_run() {
+        let app = Application::without_restart_on_change();
+        app.change_contract(
+            &json!({"workloadRefs": [{"apiVersion": "batch/v1", "kind": "CronJob", "name": "web"}]}),
+        );
+        let _controller = Controller::start(&app.namespace, &app.flags());
+        app.status(&["--wait=2m"]).assert_code(0);
+        app.kubectl("create cronjob web --image=web --schedule=@yearly").success();
+        app.status(&["--wait=2m"]).assert_code(0);
+
+        app.kubectl("create job by-hand --from=cronjob/web").success();
+        let old = app.until_pending_pod();
+        app.report(&old, &json!({"running": {"startedAt": LONG_AGO}}));
+        app.write(&json!({"stringData": {"password": "second"}}));
+        let name = old["metadata"]["name"].as_str().unwrap();
+        app.assert_waits_for(&format!("/web has the Pod {name}, which may still run with the old Secret"));
+
+        next_second();
+        app.kubectl("create job later --from=cronjob/web").success();
+        app.until_pending_pod();
+        app.cluster.patch(
+            "pod",
+            &app.namespace,
+            &format!("{name}/status"),
+            &json!({"status": {"phase": "Succeeded"}}),
+        );
+        app.status(&["--wait=2m"]).assert_code(0);
+
+        app.write(&json!({"metadata": {"labels": {"release": "2"}}}));
+        app.status(&["--wait=0s"]).assert_code(0);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_wait_gives_the_kubelet_time_to_refresh_mounted_files() {
+        for contract in [json!({}), json!({"rotation": {"ignoreKeys": ["password"]}})] {
+            assert_waits_for_mounted_files(&contract);
+        }
     }
 }

@@ -45,33 +45,37 @@ fn an_old_violation_blocks_the_restart_for_a_change_but_not_for_a_revocation() {
     until(&["sctr", &app.namespace, "web"], "Ready", "False", "KeysInvalid");
 }
 
-#[test]
-#[ignore = "slow"]
-fn status_notes_a_workload_with_min_ready_seconds_0_before_any_change() {
-    const NOTE: &str = "can replace all Pods of Deployment \"web\" before they crash";
-    let app = Application::restartable();
-    app.kubectl("rollout restart deployment/web").success();
-    app.start_pod(FUTURE);
-    let _controller = app.start_controller(&app.flags());
-    let first_line = format!("SecretContract {}/web is Ready\n", app.namespace);
-    for flags in [&["--wait=2m"][..], &[]] {
-        let run = app.status(flags);
-        run.assert_code(0);
-        assert!(run.out.starts_with(&first_line), "{}{}", run.out, run.err);
-        assert!(unwrapped(&run.out).contains(NOTE), "{}", run.out);
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn status_notes_a_workload_with_min_ready_seconds_0_before_any_change() {
+        const NOTE: &str = "can replace all Pods of Deployment \"web\" before they crash";
+        let app = Application::restartable();
+        app.kubectl("rollout restart deployment/web").success();
+        app.start_pod(FUTURE);
+        let _controller = app.start_controller(&app.flags());
+        let first_line = format!("SecretContract {}/web is Ready\n", app.namespace);
+        for flags in [&["--wait=2m"][..], &[]] {
+            let run = app.status(flags);
+            run.assert_code(0);
+            assert!(run.out.starts_with(&first_line), "{}{}", run.out, run.err);
+            assert!(unwrapped(&run.out).contains(NOTE), "{}", run.out);
+        }
+
+        app.kubectl("create serviceaccount reader").success();
+        app.kubectl("create role reader --verb=get --resource=secretcontracts").success();
+        app.kubectl(&format!(
+            "create rolebinding reader --role=reader --serviceaccount={}:reader",
+            app.namespace
+        ))
+        .success();
+        let reader = app.cluster.kubeconfig_of(&app.namespace, "reader");
+        let run = covenant(&reader, &["status", "sctr/web", "-n", &app.namespace], "");
+        run.assert_code(0).assert_stdout_lacks("minReadySeconds");
+
+        app.choose_min_ready("Deployment", "web", None);
+        assert!(!app.status(&[]).out.contains("minReadySeconds"));
     }
-
-    app.kubectl("create serviceaccount reader").success();
-    app.kubectl("create role reader --verb=get --resource=secretcontracts").success();
-    app.kubectl(&format!(
-        "create rolebinding reader --role=reader --serviceaccount={}:reader",
-        app.namespace
-    ))
-    .success();
-    let reader = app.cluster.kubeconfig_of(&app.namespace, "reader");
-    let run = covenant(&reader, &["status", "sctr/web", "-n", &app.namespace], "");
-    run.assert_code(0).assert_stdout_lacks("minReadySeconds");
-
-    app.choose_min_ready("Deployment", "web", None);
-    assert!(!app.status(&[]).out.contains("minReadySeconds"));
 }

@@ -3,7 +3,6 @@
 
 mod advice;
 mod audit;
-mod bad_day;
 mod cautions;
 mod drop;
 mod drop_races;

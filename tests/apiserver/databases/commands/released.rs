@@ -95,29 +95,6 @@ fn a_reopening_for_a_tenant_that_cannot_bind_yet_turns_rivals_away() {
 
 #[test]
 #[ignore = "slow"]
-fn hand_back_and_reopen_time_out_while_the_server_is_down_and_complete_later() {
-    let world = World::new("commands-down");
-    let admin = User::new(&world, "covenant-resource-admin");
-    let [_, leaked] = ["shop", "blog"].map(|tenant| world.tenant(tenant, &new_database()));
-    let [shop, blog] = ["shop", "blog"].map(|tenant| world.release(tenant));
-    admin.run(&format!("revoke pgdb/{blog} --yes"), 0, "no longer works");
-    assert!(!world.logs_in(&leaked));
-    world.lab.create(TENANT, "shop", &new_database());
-    world.lab.until_quiet();
-
-    world.server.stop().unwrap();
-    admin.run(&format!("hand-back pgdb/{shop} --yes --timeout 2s"), 1, "still pending");
-    admin.run(&format!("reopen pgdb/{blog} --yes --timeout 2s"), 1, "still pending");
-    world.lab.until_reason(DATABASE, &shop, "ServerUnreachable");
-    let again = admin.start(&format!("hand-back pgdb/{shop} --yes")).until_it_says("to verify");
-    world.server.restart().unwrap();
-    again.finish(0, "main-shop-postgresql");
-    assert!(world.logs_in(&world.secret("shop")));
-    world.lab.until_reason(DATABASE, &blog, "Available");
-}
-
-#[test]
-#[ignore = "slow"]
 fn hand_back_and_reopen_fail_at_a_conflict_and_ask_for_an_administrator() {
     let world = World::new("commands-conflict");
     let admin = User::new(&world, "covenant-resource-admin");
@@ -149,29 +126,56 @@ fn hand_back_and_reopen_fail_at_a_conflict_and_ask_for_an_administrator() {
     );
 }
 
-#[test]
-#[ignore = "slow"]
-fn handing_back_all_fails_although_the_last_database_succeeds() {
-    let world = World::new("commands-mixed");
-    let admin = User::new(&world, "covenant-resource-admin");
-    let mut both = ["shop", "blog"].map(|tenant| {
-        world.tenant(tenant, &new_database());
-        (world.release(tenant), tenant)
-    });
-    // The command takes the Databases in the order of their names.
-    both.sort();
-    let [(_, first), (_, last)] = &both;
-    let backup = back_up(&world);
-    lose_cluster(&world);
-    world.sql("postgres", &format!("COMMENT ON ROLE {first} IS NULL"));
-    restore(&world, &backup);
-    world.start();
-    for (database, tenant) in &both {
-        world.lab.until_reason(DATABASE, database, "Released");
-        world.lab.create(TENANT, tenant, &new_database());
-        world.until_message(DATABASE, database, "covenant hand-back");
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn handing_back_all_fails_although_the_last_database_succeeds() {
+        let world = World::new("commands-mixed");
+        let admin = User::new(&world, "covenant-resource-admin");
+        let mut both = ["shop", "blog"].map(|tenant| {
+            world.tenant(tenant, &new_database());
+            (world.release(tenant), tenant)
+        });
+        // The command takes the Databases in the order of their names.
+        both.sort();
+        let [(_, first), (_, last)] = &both;
+        let backup = back_up(&world);
+        lose_cluster(&world);
+        world.sql("postgres", &format!("COMMENT ON ROLE {first} IS NULL"));
+        restore(&world, &backup);
+        world.start();
+        for (database, tenant) in &both {
+            world.lab.until_reason(DATABASE, database, "Released");
+            world.lab.create(TENANT, tenant, &new_database());
+            world.until_message(DATABASE, database, "covenant hand-back");
+        }
+
+        admin.run("hand-back --all --yes", 1, "needs help from the platform team");
+        assert!(world.logs_in(&world.secret(last)));
     }
 
-    admin.run("hand-back --all --yes", 1, "needs help from the platform team");
-    assert!(world.logs_in(&world.secret(last)));
+    #[test]
+    #[ignore = "slow"]
+    fn hand_back_and_reopen_time_out_while_the_server_is_down_and_complete_later() {
+        let world = World::new("commands-down");
+        let admin = User::new(&world, "covenant-resource-admin");
+        let [_, leaked] = ["shop", "blog"].map(|tenant| world.tenant(tenant, &new_database()));
+        let [shop, blog] = ["shop", "blog"].map(|tenant| world.release(tenant));
+        admin.run(&format!("revoke pgdb/{blog} --yes"), 0, "no longer works");
+        assert!(!world.logs_in(&leaked));
+        world.lab.create(TENANT, "shop", &new_database());
+        world.lab.until_quiet();
+
+        world.server.stop().unwrap();
+        admin.run(&format!("hand-back pgdb/{shop} --yes --timeout 2s"), 1, "still pending");
+        admin.run(&format!("reopen pgdb/{blog} --yes --timeout 2s"), 1, "still pending");
+        world.lab.until_reason(DATABASE, &shop, "ServerUnreachable");
+        let again = admin.start(&format!("hand-back pgdb/{shop} --yes")).until_it_says("to verify");
+        world.server.restart().unwrap();
+        again.finish(0, "main-shop-postgresql");
+        assert!(world.logs_in(&world.secret("shop")));
+        world.lab.until_reason(DATABASE, &blog, "Available");
+    }
 }

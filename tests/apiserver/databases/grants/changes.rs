@@ -51,44 +51,6 @@ fn widening_only_adds_and_narrowing_fails_closed() {
 
 #[test]
 #[ignore = "slow"]
-fn a_new_admin_role_is_told_who_can_revoke_a_membership() {
-    // Before PostgreSQL 16, any administrator can.
-    let world = &World::builder("grant-new-admin").major(18).start();
-    let (_, reader) = owner_and_reader(world);
-    set_grants(world, &[WRITER]);
-    until_admitted(world, "reports");
-    world.sql(
-        "postgres",
-        r#"CREATE ROLE successor LOGIN CREATEDB CREATEROLE PASSWORD 'secret';
-           GRANT orders, reports, "orders-readers", "orders-writers" TO successor WITH ADMIN OPTION"#,
-    );
-    world.admin_secret(
-        "main",
-        &json!({"username": "successor", "password": "secret", "ca.crt": world.server.authority}),
-    );
-    recheck(world);
-    let follow = |message: String| {
-        assert!(message.contains(r#"As "administrator" or a superuser"#), "{message}");
-        world.sql_as(&world.administrator(), advice::sql(&message, "REVOKE"));
-        recheck(world);
-    };
-
-    set_grants(world, &[READER]);
-    let message = until_state(world, "reports", "Waiting", "MembershipRemains");
-    assert_locked_out(world, &reader);
-    follow(message);
-    until_admitted(world, "reports");
-    assert!(may_run(world, &reader, READ));
-    assert!(!may_run(world, &reader, WRITE));
-
-    set_grants(world, &[]);
-    until_ended(world, "reports", &reader);
-    follow(world.until_message(TENANT, "orders", r#"REVOKE "orders-readers""#));
-    assert_eq!(world.sql("postgres", "SELECT pg_has_role('reports', 'orders-readers', 'MEMBER')"), "f");
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_guests_own_setting_needs_no_superuser_to_survive_a_rotation() {
     on_each("grant-setting", |world| {
         let (_, reader) = owner_and_reader(world);
@@ -104,4 +66,46 @@ fn a_guests_own_setting_needs_no_superuser_to_survive_a_rotation() {
         recheck(world);
         assert_eq!(world.sql_as(&world.until_rotated("reports", "1"), "SHOW search_path"), "app");
     });
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_new_admin_role_is_told_who_can_revoke_a_membership() {
+        // Before PostgreSQL 16, any administrator can.
+        let world = &World::builder("grant-new-admin").major(18).start();
+        let (_, reader) = owner_and_reader(world);
+        set_grants(world, &[WRITER]);
+        until_admitted(world, "reports");
+        world.sql(
+            "postgres",
+            r#"CREATE ROLE successor LOGIN CREATEDB CREATEROLE PASSWORD 'secret';
+               GRANT orders, reports, "orders-readers", "orders-writers" TO successor WITH ADMIN OPTION"#,
+        );
+        world.admin_secret(
+            "main",
+            &json!({"username": "successor", "password": "secret", "ca.crt": world.server.authority}),
+        );
+        recheck(world);
+        let follow = |message: String| {
+            assert!(message.contains(r#"As "administrator" or a superuser"#), "{message}");
+            world.sql_as(&world.administrator(), advice::sql(&message, "REVOKE"));
+            recheck(world);
+        };
+
+        set_grants(world, &[READER]);
+        let message = until_state(world, "reports", "Waiting", "MembershipRemains");
+        assert_locked_out(world, &reader);
+        follow(message);
+        until_admitted(world, "reports");
+        assert!(may_run(world, &reader, READ));
+        assert!(!may_run(world, &reader, WRITE));
+
+        set_grants(world, &[]);
+        until_ended(world, "reports", &reader);
+        follow(world.until_message(TENANT, "orders", r#"REVOKE "orders-readers""#));
+        assert_eq!(world.sql("postgres", "SELECT pg_has_role('reports', 'orders-readers', 'MEMBER')"), "f");
+    }
 }

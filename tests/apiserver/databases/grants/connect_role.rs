@@ -22,61 +22,6 @@ fn until_connects(world: &World, role: &str, database: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn postgres_exporter_discovers_old_and_new_databases() {
-    on_each("exporter", |world| {
-        let [create, name, end] = blocks("Monitoring logins");
-        create_owner(world);
-        assert!(!world.server.log().contains("makeaclitem"), "a role was looked for without the field");
-        world.sql("postgres", &create.replace("platform_admin", &world.server.administrator));
-        world.lab.run_command(name);
-        until_connects(world, "watcher", "orders");
-        world.sql_as(&world.tenant("later", &new_database()), "CREATE TABLE items ()");
-
-        let processes = Processes::new().unwrap();
-        // The exporter runs this query in each database that it discovers.
-        let query = json!({"seen": {"query": "SELECT current_database() AS datname, count(*) AS tables FROM pg_stat_user_tables",
-            "metrics": [{"datname": {"usage": "LABEL"}}, {"tables": {"usage": "GAUGE", "description": "Tables"}}]}});
-        std::fs::write(processes.folder().join("queries.yaml"), query.to_string()).unwrap();
-        let port = health::free_port();
-        let source =
-            format!("postgresql://watcher:replace-this-password@127.0.0.1:{}/postgres", world.server.port);
-        let mut exporter = Command::new("prometheus-postgres-exporter");
-        // Older exporters ask for columns of pg_stat_bgwriter that PostgreSQL 17 has removed.
-        exporter.args([
-            "--auto-discover-databases",
-            "--extend.query-path=queries.yaml",
-            "--no-collector.bgwriter",
-        ]);
-        exporter.arg(format!("--web.listen-address=127.0.0.1:{port}")).env("DATA_SOURCE_NAME", source);
-        processes.start("exporter", exporter).unwrap();
-        let metrics = eventually("the exporter answers", || health::ask(port, "/metrics")).body;
-        let log = std::fs::read_to_string(processes.log_file("exporter")).unwrap();
-        for line in [
-            r#"seen_tables{datname="orders""#,
-            r#"seen_tables{datname="later""#,
-            "pg_exporter_last_scrape_error 0",
-        ] {
-            assert!(metrics.contains(line), "{line}: {log}");
-        }
-        assert!(!log.to_lowercase().contains("level=error"), "{log}");
-
-        let watcher =
-            json!({"username": "watcher", "password": "replace-this-password", "database": "orders"});
-        assert!(world.logs_in(&watcher));
-        assert!(!may_run(world, &watcher, READ));
-        let _sessions =
-            ["orders", "later"].map(|database| world.open_session(&watcher, database, "SELECT 1"));
-        world.lab.until_gone(DATABASE, &world.drop_tenant("later"));
-        assert_eq!(world.databases_and_roles("later"), (0, 0));
-
-        world.sql("postgres", end);
-        assert!(!world.logs_in(&watcher));
-        wait_until("its session has ended", || world.session_count() == "0");
-    });
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_former_connect_role_loses_connect_but_a_grant_by_hand_stays() {
     let world = &World::new("former-connect-role");
     let set_role = |role: Option<&str>| world.patch_spec(INSTANCE, "main", &json!({"connectRole": role}));
@@ -190,5 +135,62 @@ mod nightly {
         recheck(world);
         until_ended(world, "reports", &reader);
         wait_until("CONNECT is revoked", || !may_connect(world, ODD, "orders"));
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn postgres_exporter_discovers_old_and_new_databases() {
+        on_each("exporter", |world| {
+            let [create, name, end] = blocks("Monitoring logins");
+            create_owner(world);
+            assert!(!world.server.log().contains("makeaclitem"), "a role was looked for without the field");
+            world.sql("postgres", &create.replace("platform_admin", &world.server.administrator));
+            world.lab.run_command(name);
+            until_connects(world, "watcher", "orders");
+            world.sql_as(&world.tenant("later", &new_database()), "CREATE TABLE items ()");
+
+            let processes = Processes::new().unwrap();
+            // The exporter runs this query in each database that it discovers.
+            let query = json!({"seen": {"query": "SELECT current_database() AS datname, count(*) AS tables FROM pg_stat_user_tables",
+                "metrics": [{"datname": {"usage": "LABEL"}}, {"tables": {"usage": "GAUGE", "description": "Tables"}}]}});
+            std::fs::write(processes.folder().join("queries.yaml"), query.to_string()).unwrap();
+            let port = health::free_port();
+            let source = format!(
+                "postgresql://watcher:replace-this-password@127.0.0.1:{}/postgres",
+                world.server.port
+            );
+            let mut exporter = Command::new("prometheus-postgres-exporter");
+            // Older exporters ask for columns of pg_stat_bgwriter that PostgreSQL 17 has removed.
+            exporter.args([
+                "--auto-discover-databases",
+                "--extend.query-path=queries.yaml",
+                "--no-collector.bgwriter",
+            ]);
+            exporter.arg(format!("--web.listen-address=127.0.0.1:{port}")).env("DATA_SOURCE_NAME", source);
+            processes.start("exporter", exporter).unwrap();
+            let metrics = eventually("the exporter answers", || health::ask(port, "/metrics")).body;
+            let log = std::fs::read_to_string(processes.log_file("exporter")).unwrap();
+            for line in [
+                r#"seen_tables{datname="orders""#,
+                r#"seen_tables{datname="later""#,
+                "pg_exporter_last_scrape_error 0",
+            ] {
+                assert!(metrics.contains(line), "{line}: {log}");
+            }
+            assert!(!log.to_lowercase().contains("level=error"), "{log}");
+
+            let watcher =
+                json!({"username": "watcher", "password": "replace-this-password", "database": "orders"});
+            assert!(world.logs_in(&watcher));
+            assert!(!may_run(world, &watcher, READ));
+            let _sessions =
+                ["orders", "later"].map(|database| world.open_session(&watcher, database, "SELECT 1"));
+            world.lab.until_gone(DATABASE, &world.drop_tenant("later"));
+            assert_eq!(world.databases_and_roles("later"), (0, 0));
+
+            world.sql("postgres", end);
+            assert!(!world.logs_in(&watcher));
+            wait_until("its session has ended", || world.session_count() == "0");
+        });
     }
 }

@@ -207,34 +207,38 @@ fn a_guests_prepared_transaction_blocks_the_owners_drop() {
     }
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_readers_dump_is_restored_on_another_server_without_its_privileges() {
-    for major in majors() {
-        let world = &World::builder(&format!("grant-dump-{major}")).major(major).start();
-        let ((owner, reader), other) = (owner_and_reader(world), server(major));
-        world.sql_as(&owner, WRITE);
-        let restore = |options: &[&str]| {
-            let mut pg_dump = Command::new(world.server.programs().join("pg_dump"));
-            pg_dump.args([
-                "-h127.0.0.1",
-                &format!("-p{}", world.server.port),
-                "-Ureports",
-                "-dorders",
-                "--no-owner",
-            ]);
-            let dump = program::run(
-                pg_dump.args(options).env("PGPASSWORD", reader["password"].as_str().unwrap()),
-                "",
-            );
-            assert_eq!(dump.code, 0, "{}", dump.err);
-            other.psql("postgres", &format!("BEGIN;\n{}COMMIT", dump.out))
-        };
+mod nightly {
+    use super::*;
 
-        let errors = restore(&[]).stderr;
-        assert!(errors.contains("42704"), "{errors}");
-        assert!(errors.contains("orders-readers"), "{errors}");
-        restore(&["--no-privileges"]).success();
-        assert_eq!(other.psql("postgres", READ).success().trim(), "1");
+    #[test]
+    #[ignore = "slow"]
+    fn a_readers_dump_is_restored_on_another_server_without_its_privileges() {
+        for major in majors() {
+            let world = &World::builder(&format!("grant-dump-{major}")).major(major).start();
+            let ((owner, reader), other) = (owner_and_reader(world), server(major));
+            world.sql_as(&owner, WRITE);
+            let restore = |options: &[&str]| {
+                let mut pg_dump = Command::new(world.server.programs().join("pg_dump"));
+                pg_dump.args([
+                    "-h127.0.0.1",
+                    &format!("-p{}", world.server.port),
+                    "-Ureports",
+                    "-dorders",
+                    "--no-owner",
+                ]);
+                let dump = program::run(
+                    pg_dump.args(options).env("PGPASSWORD", reader["password"].as_str().unwrap()),
+                    "",
+                );
+                assert_eq!(dump.code, 0, "{}", dump.err);
+                other.psql("postgres", &format!("BEGIN;\n{}COMMIT", dump.out))
+            };
+
+            let errors = restore(&[]).stderr;
+            assert!(errors.contains("42704"), "{errors}");
+            assert!(errors.contains("orders-readers"), "{errors}");
+            restore(&["--no-privileges"]).success();
+            assert_eq!(other.psql("postgres", READ).success().trim(), "1");
+        }
     }
 }

@@ -4,4 +4,5 @@ mod change;
 mod first_day;
 mod hanging_database;
 mod other_operators;
+mod pg_upgrade;
 mod refused_reads;

@@ -84,32 +84,6 @@ fn an_edit_that_is_reported_together_with_the_echo_is_undone() {
     assert!(world.secret("shop") == delivered, "the edit was taken for an echo");
 }
 
-#[test]
-#[ignore = "slow"]
-fn the_lookup_of_a_database_scans_neither_roles_nor_memberships() {
-    for major in majors() {
-        let settings = "session_preload_libraries = auto_explain\nauto_explain.log_min_duration = 0";
-        let world = World::builder("lookup").major(major).settings(settings).start();
-        let roles = format!(
-            "DO $$BEGIN FOR n IN 1..3000 LOOP EXECUTE format('CREATE ROLE r%s ROLE {}', n); END LOOP; END$$; ANALYZE",
-            world.server.administrator
-        );
-        world.sql("postgres", &roles);
-
-        world.tenant("shop", &new_database());
-
-        let log = world.server.log();
-        // `auto_explain` has logged the plans of the lookup, and of the query for the roles that can connect.
-        for statement in ["AS wanted (place", "WITH RECURSIVE reached"] {
-            let plans: Vec<&str> = log.split("LOG:").filter(|entry| entry.contains(statement)).collect();
-            assert!(!plans.is_empty());
-            for plan in plans {
-                assert!(!plan.contains("Seq Scan on pg_auth"), "PostgreSQL {major}: {plan}");
-            }
-        }
-    }
-}
-
 mod nightly {
     use std::collections::BTreeMap;
     use std::path::Path;
@@ -251,6 +225,32 @@ mod nightly {
             let (limit, record) = (released[kind], usize::from(kind != "provision"));
             assert!(cost.writes <= limit.writes + record, "{kind}: {cost:?}, and {limit:?} on 0.2.0");
             assert!(cost.logins <= limit.logins, "{kind}: {cost:?}, and {limit:?} on 0.2.0");
+        }
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_lookup_of_a_database_scans_neither_roles_nor_memberships() {
+        for major in majors() {
+            let settings = "session_preload_libraries = auto_explain\nauto_explain.log_min_duration = 0";
+            let world = World::builder("lookup").major(major).settings(settings).start();
+            let roles = format!(
+                "DO $$BEGIN FOR n IN 1..3000 LOOP EXECUTE format('CREATE ROLE r%s ROLE {}', n); END LOOP; END$$; ANALYZE",
+                world.server.administrator
+            );
+            world.sql("postgres", &roles);
+
+            world.tenant("shop", &new_database());
+
+            let log = world.server.log();
+            // `auto_explain` has logged the plans of the lookup, and of the query for the roles that can connect.
+            for statement in ["AS wanted (place", "WITH RECURSIVE reached"] {
+                let plans: Vec<&str> = log.split("LOG:").filter(|entry| entry.contains(statement)).collect();
+                assert!(!plans.is_empty());
+                for plan in plans {
+                    assert!(!plan.contains("Seq Scan on pg_auth"), "PostgreSQL {major}: {plan}");
+                }
+            }
         }
     }
 }

@@ -110,12 +110,6 @@ fn assert_lifecycle_survives_at_any_statement(interruptions: &[Interruption]) {
     }
 }
 
-#[test]
-#[ignore = "slow"]
-fn lifecycle_survives_a_crash_at_any_statement() {
-    assert_lifecycle_survives_at_any_statement(&[Interruption::KilledAfter, Interruption::ReplyLost]);
-}
-
 fn assert_lifecycle_survives_at_any_secret_write(interruptions: &[Interruption]) {
     let (world, _wire) = World::builder("crash-api").start_wired();
     world.lab.proxy.exempt_from_lag();
@@ -180,5 +174,11 @@ mod nightly {
     #[ignore = "slow"]
     fn lifecycle_survives_a_crash_before_any_secret_write() {
         assert_lifecycle_survives_at_any_secret_write(&[Interruption::KilledBefore]);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn lifecycle_survives_a_crash_at_any_statement() {
+        assert_lifecycle_survives_at_any_statement(&[Interruption::KilledAfter, Interruption::ReplyLost]);
     }
 }

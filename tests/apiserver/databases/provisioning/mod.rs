@@ -11,7 +11,6 @@ mod invariants;
 mod late_writes;
 mod names;
 mod neighbours;
-mod pg_upgrade;
 mod races;
 mod scale;
 mod settings;

@@ -30,29 +30,6 @@ fn connections(world: &World) -> u32 {
 
 #[test]
 #[ignore = "slow"]
-fn a_slow_api_server_causes_no_further_checks() {
-    let world = World::new("slow-api");
-    let (proxy, reads_of) = (&world.lab.proxy, |path| move |read: &Request| read.target.contains(path));
-    // This is longer than the pause before the second check of a database that is not verified.
-    proxy.on_reads(usize::MAX, Fault::Delay(Duration::from_secs(1)), reads_of("/postgresqldatabases/"));
-    // Each check begins by reading the stored credential. The zero delay only counts those reads.
-    let checks =
-        proxy.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), reads_of(names::CREDENTIALS_NAMESPACE));
-
-    // Stop after the first check has been reported.
-    let is_report = |write: &Request| write.body.pointer("/status/attempt").is_some();
-    let report = proxy.on_writes(1, proxy.cut_at(Cut::Everything), is_report);
-
-    world.lab.create(TENANT, "shop", &new_database());
-    wait_until("the first check is reported", || proxy.hits(report) > 0);
-    assert_eq!(proxy.hits(checks), 1);
-
-    proxy.clear();
-    proxy.heal();
-}
-
-#[test]
-#[ignore = "slow"]
 fn no_output_contains_a_password() {
     on_each("canary", |world| {
         world.kill();
@@ -144,5 +121,28 @@ mod nightly {
         for number in 0..5 {
             world.lab.until_reason(TENANT, &format!("dead{number}"), "Ready");
         }
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_slow_api_server_causes_no_further_checks() {
+        let world = World::new("slow-api");
+        let (proxy, reads_of) = (&world.lab.proxy, |path| move |read: &Request| read.target.contains(path));
+        // This is longer than the pause before the second check of a database that is not verified.
+        proxy.on_reads(usize::MAX, Fault::Delay(Duration::from_secs(1)), reads_of("/postgresqldatabases/"));
+        // Each check begins by reading the stored credential. The zero delay only counts those reads.
+        let checks =
+            proxy.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), reads_of(names::CREDENTIALS_NAMESPACE));
+
+        // Stop after the first check has been reported.
+        let is_report = |write: &Request| write.body.pointer("/status/attempt").is_some();
+        let report = proxy.on_writes(1, proxy.cut_at(Cut::Everything), is_report);
+
+        world.lab.create(TENANT, "shop", &new_database());
+        wait_until("the first check is reported", || proxy.hits(report) > 0);
+        assert_eq!(proxy.hits(checks), 1);
+
+        proxy.clear();
+        proxy.heal();
     }
 }

@@ -85,46 +85,6 @@ fn a_guest_without_access_is_not_ready_but_can_be_rotated_revoked_and_dropped() 
     assert_eq!((world.databases_and_roles("reports"), world.databases_and_roles("orders")), ((0, 0), (1, 1)));
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_misspelled_locale_and_a_request_on_the_secret_lead_to_their_commands() {
-    let world = World::new("locale");
-    let lab = &world.lab;
-    let create = |locale: &str| {
-        let mut spec = new_database();
-        spec["provision"]["locale"] = json!(locale);
-        lab.create(TENANT, "shop", &spec);
-    };
-    let recreate = |locale| {
-        world.lab.delete_and_wait(TENANT, "shop");
-        create(locale);
-    };
-    create("en_UK.UTF-8");
-    lab.until_reason(TENANT, "shop", "ProvisioningFailed");
-    recreate("C");
-    lab.follow(&world.until_message(TENANT, "shop", "never became ready"), "delete pgdb");
-    lab.until_reason(TENANT, "shop", "Ready");
-
-    let status = || {
-        let mut covenant = Command::new(env!("CARGO_BIN_EXE_covenant"));
-        covenant
-            .args(["status", "pgt/shop", "-n", &lab.namespace])
-            .env("KUBECONFIG", lab.cluster().kubeconfig());
-        program::run(&mut covenant, "").out
-    };
-    assert!(!status().contains("Note: the annotation"));
-    let (leaked, request) = (world.secret("shop"), format!("{REVOKE_ANNOTATION}=1"));
-    world.kubectl_in_namespace(&["annotate", "secret", "main-shop-postgresql", &request]);
-    let report = status();
-    lab.run_command(report.lines().find(|line| line.contains("covenant revoke")).expect(&report));
-    assert!(!world.logs_in(&leaked));
-
-    // This Database may have data, so nobody is told to delete it.
-    recreate("POSIX");
-    let advice = world.until_message(TENANT, "shop", "specify the same database");
-    assert!(!advice.contains("delete"), "{advice}");
-}
-
 mod nightly {
     use super::*;
 
@@ -164,5 +124,45 @@ mod nightly {
         assert!(blocked.contains("leftover"), "{blocked}");
         world.sql("postgres", "DROP DATABASE leftover");
         lab.until_reason(TENANT, "shop", "Ready");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_misspelled_locale_and_a_request_on_the_secret_lead_to_their_commands() {
+        let world = World::new("locale");
+        let lab = &world.lab;
+        let create = |locale: &str| {
+            let mut spec = new_database();
+            spec["provision"]["locale"] = json!(locale);
+            lab.create(TENANT, "shop", &spec);
+        };
+        let recreate = |locale| {
+            world.lab.delete_and_wait(TENANT, "shop");
+            create(locale);
+        };
+        create("en_UK.UTF-8");
+        lab.until_reason(TENANT, "shop", "ProvisioningFailed");
+        recreate("C");
+        lab.follow(&world.until_message(TENANT, "shop", "never became ready"), "delete pgdb");
+        lab.until_reason(TENANT, "shop", "Ready");
+
+        let status = || {
+            let mut covenant = Command::new(env!("CARGO_BIN_EXE_covenant"));
+            covenant
+                .args(["status", "pgt/shop", "-n", &lab.namespace])
+                .env("KUBECONFIG", lab.cluster().kubeconfig());
+            program::run(&mut covenant, "").out
+        };
+        assert!(!status().contains("Note: the annotation"));
+        let (leaked, request) = (world.secret("shop"), format!("{REVOKE_ANNOTATION}=1"));
+        world.kubectl_in_namespace(&["annotate", "secret", "main-shop-postgresql", &request]);
+        let report = status();
+        lab.run_command(report.lines().find(|line| line.contains("covenant revoke")).expect(&report));
+        assert!(!world.logs_in(&leaked));
+
+        // This Database may have data, so nobody is told to delete it.
+        recreate("POSIX");
+        let advice = world.until_message(TENANT, "shop", "specify the same database");
+        assert!(!advice.contains("delete"), "{advice}");
     }
 }

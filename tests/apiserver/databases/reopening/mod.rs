@@ -233,45 +233,49 @@ fn a_deleted_tenant_that_a_foreign_finalizer_holds_is_not_ready() {
     lab.until_quiet();
 }
 
-#[test]
-#[ignore = "slow"]
-fn the_advice_on_an_existing_role_leads_to_no_second_conflict() {
-    let world = World::new("existing-role");
-    world.sql("postgres", "CREATE ROLE shop LOGIN");
-    let mut spec = new_database();
-    world.lab.create(TENANT, "shop", &spec);
-    world.until_message(TENANT, "shop", "see covenant explain Conflict");
+mod nightly {
+    use super::*;
 
-    // That explanation says to delete the Database in order to reuse one of its names.
-    let database = world.release("shop");
-    world.lab.delete(DATABASE, &database);
-    spec["provision"]["loginRole"] = "shop_app".into();
+    #[test]
+    #[ignore = "slow"]
+    fn an_available_database_points_to_its_unready_instance() {
+        let world = World::new("available-unready");
+        let lab = &world.lab;
+        lab.create(DATABASE, "spare", &Lab::database_spec("spare"));
+        let before = message(&lab.until_reason(DATABASE, "spare", "Available"));
+        let set_secret =
+            |name: &str| world.patch_spec(INSTANCE, "main", &json!({"adminCredentialRef": {"name": name}}));
 
-    assert!(world.logs_in(&world.tenant("shop", &spec)));
-    assert_eq!(world.databases_and_roles("shop"), (1, 1));
-}
+        set_secret("misspelt");
 
-#[test]
-#[ignore = "slow"]
-fn an_available_database_points_to_its_unready_instance() {
-    let world = World::new("available-unready");
-    let lab = &world.lab;
-    lab.create(DATABASE, "spare", &Lab::database_spec("spare"));
-    let before = message(&lab.until_reason(DATABASE, "spare", "Available"));
-    let set_secret =
-        |name: &str| world.patch_spec(INSTANCE, "main", &json!({"adminCredentialRef": {"name": name}}));
+        world.until_message(DATABASE, "spare", "PostgreSQLInstance \"main\" is not Ready");
+        let [existing, missing] = ["spare", "absent"].map(|name| {
+            lab.tenant_for(name, name);
+            let text = message(&lab.until_reason(TENANT, name, "NotAvailable"));
+            lab.delete(TENANT, name);
+            text.replace(name, "NAME")
+        });
+        assert_eq!(existing, missing, "{existing}");
+        assert!(existing.contains("covenant explain NotAvailable"), "{existing}");
+        set_secret("main");
+        lab.until(DATABASE, "spare", "without the note", |database| message(database) == before);
+    }
 
-    set_secret("misspelt");
+    #[test]
+    #[ignore = "slow"]
+    fn the_advice_on_an_existing_role_leads_to_no_second_conflict() {
+        let world = World::new("existing-role");
+        world.sql("postgres", "CREATE ROLE shop LOGIN");
+        let mut spec = new_database();
+        world.lab.create(TENANT, "shop", &spec);
+        world.until_message(TENANT, "shop", "see covenant explain Conflict");
 
-    world.until_message(DATABASE, "spare", "PostgreSQLInstance \"main\" is not Ready");
-    let [existing, missing] = ["spare", "absent"].map(|name| {
-        lab.tenant_for(name, name);
-        let text = message(&lab.until_reason(TENANT, name, "NotAvailable"));
-        lab.delete(TENANT, name);
-        text.replace(name, "NAME")
-    });
-    assert_eq!(existing, missing, "{existing}");
-    assert!(existing.contains("covenant explain NotAvailable"), "{existing}");
-    set_secret("main");
-    lab.until(DATABASE, "spare", "without the note", |database| message(database) == before);
+        // That explanation says to delete the Database in order to reuse one of its names.
+        let database = world.release("shop");
+        world.lab.delete(DATABASE, &database);
+        spec["provision"]["loginRole"] = "shop_app".into();
+
+        assert!(world.logs_in(&world.tenant("shop", &spec)));
+        assert_eq!(world.databases_and_roles("shop"), (1, 1));
+    }
 }

@@ -172,12 +172,6 @@ fn tenants_restored_before_their_databases_get_their_data_back_without_status() 
     tenants_are_restored_before_their_databases(Statuses::Lost);
 }
 
-#[test]
-#[ignore = "slow"]
-fn tenants_restored_before_their_databases_get_their_data_back_with_status() {
-    tenants_are_restored_before_their_databases(Statuses::Restored);
-}
-
 /// Creates a Tenant `other` that fails to provision, because a leftover database and role already have the name `shop`.
 /// Returns the Tenant's spec and the name of its PostgreSQLDatabase.
 fn blocked_by_a_retained_database(world: &World) -> (Value, String) {
@@ -353,5 +347,11 @@ mod nightly {
     #[ignore = "slow"]
     fn ten_tenants_survive_a_restore_with_status() {
         ten_tenants_survive_a_restore(Statuses::Restored);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn tenants_restored_before_their_databases_get_their_data_back_with_status() {
+        tenants_are_restored_before_their_databases(Statuses::Restored);
     }
 }

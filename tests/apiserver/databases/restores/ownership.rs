@@ -63,12 +63,6 @@ fn a_hand_back_without_status_leaves_another_teams_database_alone() {
 
 #[test]
 #[ignore = "slow"]
-fn a_hand_back_with_status_leaves_another_teams_database_alone() {
-    assert_database_with_reused_names_is_untouched(Statuses::Restored);
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_hand_back_warns_of_a_reopening_that_the_server_has_no_record_of() {
     let world = World::new("handed-on");
     let lab = &world.lab;
@@ -116,12 +110,6 @@ fn restored_database_is_revoked(statuses: Statuses) {
 #[ignore = "slow"]
 fn a_released_database_is_revoked_after_a_restore_without_status() {
     restored_database_is_revoked(Statuses::Lost);
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_released_database_is_revoked_after_a_restore_with_status() {
-    restored_database_is_revoked(Statuses::Restored);
 }
 
 #[test]
@@ -206,5 +194,17 @@ mod nightly {
         lab.run_command(&format!("covenant reopen pgdb/orders --for {}/shop", lab.namespace));
         lab.until_reason(TENANT, "shop", "Ready");
         assert_eq!(world.sql_as(&world.secret("shop"), "TABLE rows"), "shop");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_hand_back_with_status_leaves_another_teams_database_alone() {
+        assert_database_with_reused_names_is_untouched(Statuses::Restored);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_released_database_is_revoked_after_a_restore_with_status() {
+        restored_database_is_revoked(Statuses::Restored);
     }
 }

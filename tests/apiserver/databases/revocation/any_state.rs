@@ -142,25 +142,29 @@ fn an_instance_that_is_being_deleted_still_serves_its_databases() {
     world.lab.until_reason(TENANT, "shop", "CredentialRefused");
 }
 
-#[test]
-#[ignore = "slow"]
-fn revoke_that_waits_for_a_recreated_instance_names_the_command_that_helps() {
-    let world = World::new("instance-again");
-    let lab = &world.lab;
-    let leaked = world.tenant("shop", &new_database());
-    let database = world.release("shop");
-    world.kill();
-    lab.patch(INSTANCE, "main", &json!({"metadata": {"finalizers": null}})).unwrap();
-    lab.delete(INSTANCE, "main");
-    world.instance("main", &world.server);
-    world.start();
+mod nightly {
+    use super::*;
 
-    world.annotate(DATABASE, &database, "revoke", "leak");
-    let waiting = lab.until(DATABASE, &database, "the request and its remedy", |database| {
-        let message = message(database);
-        message.contains("revo") && message.contains("confirmed-instance-uid=")
-    });
-    assert!(world.password_works(&leaked));
-    lab.follow(&message(&waiting), "confirmed-instance-uid");
-    world.until_password_is_refused(&leaked, "confirmed");
+    #[test]
+    #[ignore = "slow"]
+    fn revoke_that_waits_for_a_recreated_instance_names_the_command_that_helps() {
+        let world = World::new("instance-again");
+        let lab = &world.lab;
+        let leaked = world.tenant("shop", &new_database());
+        let database = world.release("shop");
+        world.kill();
+        lab.patch(INSTANCE, "main", &json!({"metadata": {"finalizers": null}})).unwrap();
+        lab.delete(INSTANCE, "main");
+        world.instance("main", &world.server);
+        world.start();
+
+        world.annotate(DATABASE, &database, "revoke", "leak");
+        let waiting = lab.until(DATABASE, &database, "the request and its remedy", |database| {
+            let message = message(database);
+            message.contains("revo") && message.contains("confirmed-instance-uid=")
+        });
+        assert!(world.password_works(&leaked));
+        lab.follow(&message(&waiting), "confirmed-instance-uid");
+        world.until_password_is_refused(&leaked, "confirmed");
+    }
 }

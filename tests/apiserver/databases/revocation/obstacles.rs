@@ -10,19 +10,6 @@ use serde_json::{Value, json};
 
 #[test]
 #[ignore = "slow"]
-fn a_pending_revocation_does_not_refer_the_team_to_a_database_status_without_a_cause() {
-    let (world, wire) = World::builder("waiting-revocation").start_wired();
-    world.tenant("shop", &new_database());
-    world.lab.until_quiet();
-
-    let _held = hold(&wire, "NOLOGIN", || world.annotate(TENANT, "shop", "revoke", "1"));
-
-    let message = world.until_message(TENANT, "shop", "the revocation is not done");
-    assert!(!message.contains("says why"), "{message}");
-}
-
-#[test]
-#[ignore = "slow"]
 fn keys_that_cannot_be_rendered_hold_up_a_rotation_and_no_revocation() {
     let world = World::new("unrendered");
     let (first, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
@@ -160,5 +147,18 @@ mod nightly {
         let message = world.until_message(DATABASE, &database, "ROLLBACK PREPARED 'limit'");
         world.follow_sql("postgres", &message, "ROLLBACK PREPARED");
         world.until_answered(DATABASE, &database, "rotation", "1");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_pending_revocation_does_not_refer_the_team_to_a_database_status_without_a_cause() {
+        let (world, wire) = World::builder("waiting-revocation").start_wired();
+        world.tenant("shop", &new_database());
+        world.lab.until_quiet();
+
+        let _held = hold(&wire, "NOLOGIN", || world.annotate(TENANT, "shop", "revoke", "1"));
+
+        let message = world.until_message(TENANT, "shop", "the revocation is not done");
+        assert!(!message.contains("says why"), "{message}");
     }
 }

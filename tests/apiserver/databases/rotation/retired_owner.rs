@@ -56,58 +56,6 @@ fn the_retired_owner_has_login_without_a_password_unless_the_team_is_locked_out(
     assert_eq!(owner_login_and_password(&world), "f|f");
 }
 
-#[test]
-#[ignore = "slow"]
-fn pg_cron_runs_the_teams_job_through_three_rotations() {
-    let has_pg_cron =
-        |major: &u32| Path::new(&format!("/usr/lib/postgresql/{major}/lib/pg_cron.so")).exists();
-    let major = MAJORS.rev().find(has_pg_cron).expect("the package postgresql-<version>-cron is installed");
-    let world = World::builder("pg-cron").major(major).start();
-    let (server, first) = (&world.server, world.tenant("shop", &rotating_database()));
-    let configure = |statements: &str| {
-        world.sql("postgres", statements);
-        server.restart().unwrap();
-    };
-    server.write("pg_hba.conf", "local all all trust\nhostssl all all 127.0.0.1/32 scram-sha-256\n").unwrap();
-    configure("ALTER SYSTEM SET shared_preload_libraries = pg_cron");
-    configure(&format!(
-        "ALTER SYSTEM SET cron.database_name = shop; ALTER SYSTEM SET cron.host = '{0}';
-         ALTER SYSTEM SET unix_socket_directories = '{0}'",
-        server.data().display()
-    ));
-    world.sql("shop", "CREATE EXTENSION pg_cron; GRANT USAGE ON SCHEMA cron TO shop");
-    // pg_cron 1.4 runs a job at most once a minute. To avoid waiting, use `@reboot` jobs and restart the server to trigger
-    // them.
-    world.sql_as(
-        &first,
-        "CREATE TABLE runs (role name); SELECT cron.schedule('@reboot', 'INSERT INTO runs VALUES (current_user)');
-         SELECT cron.schedule('@reboot', 'SELECT pg_sleep(3600)')",
-    );
-    let runs = || world.sql("shop", "SELECT count(*) FROM runs WHERE role = 'shop'");
-    let run_jobs = |in_background_workers: bool| {
-        let before = runs();
-        configure(&format!("ALTER SYSTEM SET cron.use_background_workers = {in_background_workers}"));
-        let sleeping =
-            "SELECT count(*) FROM pg_stat_activity WHERE usename = 'shop' AND wait_event = 'PgSleep'";
-        let have_run = || (runs() != before && world.sql("postgres", sleeping) == "1").then_some(());
-        eventually_or("the jobs run", have_run, || world.sql("shop", "TABLE cron.job_run_details"));
-    };
-
-    // Rotate from `shop` to `_shop` twice, each time while a pg_cron job is running as `shop`. The job uses a normal
-    // connection the first time, and a background worker the second time.
-    run_jobs(false);
-    let mut before = first;
-    for (request, username, in_background_workers) in
-        [("1", "_shop", false), ("2", "shop", true), ("3", "_shop", true)]
-    {
-        let secret = rotate(&world, request);
-        assert_eq!(secret["username"], username);
-        assert!(!world.logs_in(&before));
-        run_jobs(in_background_workers);
-        before = secret;
-    }
-}
-
 /// A PgBouncer in transaction pooling mode. It fetches passwords from PostgreSQL through `auth_user`.
 struct Pooler<'a> {
     world: &'a World,
@@ -176,5 +124,64 @@ fn pgbouncer_refuses_a_retired_password() {
     // PgBouncer represents a missing password as "md5". Check that neither this string nor an empty password logs in.
     for password in ["", "md5"] {
         assert!(admits(&json!({"username": "shop", "password": password})).is_none(), "{password:?}");
+    }
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn pg_cron_runs_the_teams_job_through_three_rotations() {
+        let has_pg_cron =
+            |major: &u32| Path::new(&format!("/usr/lib/postgresql/{major}/lib/pg_cron.so")).exists();
+        let major =
+            MAJORS.rev().find(has_pg_cron).expect("the package postgresql-<version>-cron is installed");
+        let world = World::builder("pg-cron").major(major).start();
+        let (server, first) = (&world.server, world.tenant("shop", &rotating_database()));
+        let configure = |statements: &str| {
+            world.sql("postgres", statements);
+            server.restart().unwrap();
+        };
+        server
+            .write("pg_hba.conf", "local all all trust\nhostssl all all 127.0.0.1/32 scram-sha-256\n")
+            .unwrap();
+        configure("ALTER SYSTEM SET shared_preload_libraries = pg_cron");
+        configure(&format!(
+            "ALTER SYSTEM SET cron.database_name = shop; ALTER SYSTEM SET cron.host = '{0}';
+             ALTER SYSTEM SET unix_socket_directories = '{0}'",
+            server.data().display()
+        ));
+        world.sql("shop", "CREATE EXTENSION pg_cron; GRANT USAGE ON SCHEMA cron TO shop");
+        // pg_cron 1.4 runs a job at most once a minute. To avoid waiting, use `@reboot` jobs and restart the server to trigger
+        // them.
+        world.sql_as(
+            &first,
+            "CREATE TABLE runs (role name); SELECT cron.schedule('@reboot', 'INSERT INTO runs VALUES (current_user)');
+             SELECT cron.schedule('@reboot', 'SELECT pg_sleep(3600)')",
+        );
+        let runs = || world.sql("shop", "SELECT count(*) FROM runs WHERE role = 'shop'");
+        let run_jobs = |in_background_workers: bool| {
+            let before = runs();
+            configure(&format!("ALTER SYSTEM SET cron.use_background_workers = {in_background_workers}"));
+            let sleeping =
+                "SELECT count(*) FROM pg_stat_activity WHERE usename = 'shop' AND wait_event = 'PgSleep'";
+            let have_run = || (runs() != before && world.sql("postgres", sleeping) == "1").then_some(());
+            eventually_or("the jobs run", have_run, || world.sql("shop", "TABLE cron.job_run_details"));
+        };
+
+        // Rotate from `shop` to `_shop` twice, each time while a pg_cron job is running as `shop`. The job uses a normal
+        // connection the first time, and a background worker the second time.
+        run_jobs(false);
+        let mut before = first;
+        for (request, username, in_background_workers) in
+            [("1", "_shop", false), ("2", "shop", true), ("3", "_shop", true)]
+        {
+            let secret = rotate(&world, request);
+            assert_eq!(secret["username"], username);
+            assert!(!world.logs_in(&before));
+            run_jobs(in_background_workers);
+            before = secret;
+        }
     }
 }

@@ -58,28 +58,6 @@ fn a_secret_without_a_password_is_not_ready_when_the_stored_one_is_lost() {
 
 #[test]
 #[ignore = "slow"]
-fn a_setting_that_fails_every_login_is_reported_in_the_servers_words() {
-    let world = World::builder("preload").inspected_often().start();
-    let lab = &world.lab;
-    let secret = world.tenant("shop", &new_database());
-    world.sql("postgres", "ALTER DATABASE shop SET session_preload_libraries = 'absent'");
-    assert!(!world.logs_in(&secret));
-    world.check_again("shop");
-    let reported = lab.until(TENANT, "shop", "not Ready", is_not_ready);
-    world.check_across_restart("shop");
-    world.assert_never_ready(&reported);
-
-    let tenant = lab.get(TENANT, "shop");
-    assert!(message(&tenant).contains(r#""absent""#), "{}", message(&tenant));
-    for object in [tenant, lab.get(DATABASE, &world.database_of("shop"))] {
-        assert!(!messages(&object).contains("revoke"), "a new password does not help: {}", messages(&object));
-    }
-    world.sql("postgres", "ALTER DATABASE shop RESET session_preload_libraries");
-    assert!(world.until_usable("shop") == secret);
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_held_write_ends_readiness_if_the_secret_has_a_dead_password() {
     let world = World::builder("held-write").inspected_often().start();
     let lab = &world.lab;
@@ -154,5 +132,31 @@ mod nightly {
         world.delete_admin_secret();
         world.restart_controllers();
         assert_edit_waits(&world, "main", || world.repair_admin_secret());
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_setting_that_fails_every_login_is_reported_in_the_servers_words() {
+        let world = World::builder("preload").inspected_often().start();
+        let lab = &world.lab;
+        let secret = world.tenant("shop", &new_database());
+        world.sql("postgres", "ALTER DATABASE shop SET session_preload_libraries = 'absent'");
+        assert!(!world.logs_in(&secret));
+        world.check_again("shop");
+        let reported = lab.until(TENANT, "shop", "not Ready", is_not_ready);
+        world.check_across_restart("shop");
+        world.assert_never_ready(&reported);
+
+        let tenant = lab.get(TENANT, "shop");
+        assert!(message(&tenant).contains(r#""absent""#), "{}", message(&tenant));
+        for object in [tenant, lab.get(DATABASE, &world.database_of("shop"))] {
+            assert!(
+                !messages(&object).contains("revoke"),
+                "a new password does not help: {}",
+                messages(&object)
+            );
+        }
+        world.sql("postgres", "ALTER DATABASE shop RESET session_preload_libraries");
+        assert!(world.until_usable("shop") == secret);
     }
 }

@@ -7,7 +7,7 @@ use harness::world::fixtures::until_event;
 use harness::world::team::{rotating_database, rotation};
 use harness::{eventually, wait_until};
 
-use super::user::User;
+use crate::databases::commands::user::User;
 
 const SECRET: &str = "main-shop-postgresql";
 
