@@ -112,10 +112,10 @@ impl Application {
         log.lines().map(parse).collect()
     }
 
+    /// Counts the Pod templates. The generation also rises when Covenant removes its `minReadySeconds`.
     fn restarts(&self) -> usize {
-        let generation =
-            sh(&format!("kubectl get {}/{} -o jsonpath={{.metadata.generation}}", self.kind, self.name));
-        generation.parse::<usize>().unwrap() - 1
+        let revisions = sh(&format!("kubectl rollout history {}/{} | grep '^[0-9]'", self.kind, self.name));
+        revisions.lines().count() - 1
     }
 }
 
@@ -320,7 +320,7 @@ fn side_by_side_only_the_tenant_with_one_login_has_failed_logins() {
         let requested = uptime();
         sh(&format!("kubectl annotate pgdb/{database} pgt/orders {ROTATE}=1"));
         wait_for_rotation(1);
-        eventually("kubectl get deployment/till -o jsonpath={.metadata.generation} | grep -x 2");
+        eventually("kubectl rollout history deployment/till | grep '^2 '");
         wait_for_pods();
         thread::sleep(margin);
         let window = first..uptime();
